@@ -17,16 +17,30 @@ type Question struct {
 	Default func(Settings) []string
 	// Applies reports whether the earlier answers make the question meaningful. Nil means always.
 	Applies func(Settings) bool
+	// Clean returns the usual spelling of a value before it is checked, and a wrong value as it is. It may be nil.
+	Clean func(value string) string
 	// Check examines one value. It may be nil.
 	Check func(value string) error
-	// Fits compares a valid value with the earlier answers, so that a terminal need not begin again. It may be nil.
-	Fits     func(s Settings, value string) error
+	// Fits compares a valid value with the earlier answers, which include the earlier values of this question. It may be nil.
+	Fits func(s Settings, value string) error
+	// Enough reports whether a terminal need not ask for a further value. It may be nil.
+	Enough   func(s Settings, values []string) bool
 	Optional bool
 	Repeated bool
 	// Secret means that the flag names a file with the value, and that a terminal does not show it. The answer is the
 	// value itself.
 	Secret bool
 }
+
+// AnswerError is a mistake that another answer to one question would correct. A terminal offers to ask that question again.
+type AnswerError struct {
+	Flag string
+	Err  error
+}
+
+func (e AnswerError) Error() string { return "--" + e.Flag + ": " + e.Err.Error() }
+
+func (e AnswerError) Unwrap() error { return e.Err }
 
 // Settings are what init knows when it writes a directory. Nothing stores them, because people edit the files.
 type Settings struct {

@@ -25,6 +25,7 @@ rack machine:
   address: >-
     Where the node answers. The default is the host of `api_addr`, unless that is a template or is shared.
     In a [directory](directory.md#machines), it may have a prefix length.
+  gateway: In a [directory](directory.md#machines), the default gateway of a machine in another network than the shared route's.
   install_from: The addresses or networks that the machine's installer may call from. The default allows all.
   install_network: >-
     `dhcp`, the default, or `node` for [the network block of its

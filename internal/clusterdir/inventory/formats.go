@@ -1,17 +1,15 @@
 package inventory
 
 import (
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"path/filepath"
 	"regexp"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/macaddress"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
@@ -36,7 +34,8 @@ func formats(dir string) map[string]hclfile.Format {
 		return filepath.Join(dir, text), nil
 	}
 	all := map[string]func(string) (string, error){
-		"path": path, "mac": mac, "host": host, "address": nodeAddress, "network": network, "bmc": redfish.ParseAddress,
+		"path": path, "mac": mac, "host": ParseHost, "address": nodeAddress, "gateway": gateway, "network": network,
+		"bmc":         redfish.ParseAddress,
 		"fingerprint": func(text string) (string, error) { return text, redfish.CheckFingerprint(text) },
 		"disk": func(text string) (string, error) {
 			_, err := datadisk.ParseSelector(text)
@@ -80,33 +79,24 @@ func formats(dir string) map[string]hclfile.Format {
 	return named
 }
 
-// mac also accepts the twelve digits that are printed on a machine's label.
 func mac(text string) (string, error) {
-	address, err := net.ParseMAC(text)
+	address, err := macaddress.Parse(text)
 	if err != nil {
-		address, err = hex.DecodeString(text)
-	}
-	if err != nil || len(address) != 6 || address[0]&1 != 0 || strings.Trim(address.String(), "0:") == "" {
-		return "", hints.With(fmt.Errorf("%q is not the MAC address of a port", text), `write it as "52:54:00:12:34:56"`)
+		return "", hints.With(fmt.Errorf("%q is not the MAC address of a port: %w", text, err), `write it as "52:54:00:12:34:56"`)
 	}
 	return address.String(), nil
 }
 
-func host(text string) (string, error) {
-	if address, err := netip.ParseAddr(text); err == nil {
-		return address.String(), nil
-	}
-	if !names.IsHost(text) {
-		return "", hints.With(fmt.Errorf("%q is not a host", text), "write a name or an IP address, without a port")
-	}
-	return strings.ToLower(text), nil
+func gateway(text string) (string, error) {
+	address, err := ParseIP(text)
+	return address.String(), err
 }
 
 // nodeAddress is a host, or an IP address with the length of its network.
 func nodeAddress(text string) (string, error) {
 	prefix, err := netip.ParsePrefix(text)
 	if err != nil {
-		return host(text)
+		return ParseHost(text)
 	}
 	if prefix.Bits() == 0 || !prefix.Addr().IsGlobalUnicast() {
 		return "", hints.With(fmt.Errorf("%q is not the address of a machine in its network", text), `write it as "10.1.0.11/24"`)

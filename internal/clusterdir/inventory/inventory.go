@@ -64,6 +64,7 @@ type Machine struct {
 	MAC            string   `hcl:"mac" format:"mac"`
 	Disk           string   `hcl:"disk,optional" format:"disk"`
 	Address        string   `hcl:"address,optional" format:"address"` // of the running node; [Inventory.Check] sets its default
+	Gateway        string   `hcl:"gateway,optional" format:"gateway"`
 	Serial         string   `hcl:"serial,optional"`
 	InstallNetwork string   `hcl:"install_network,optional" oneof:"dhcp node"`
 	InstallFrom    []string `hcl:"install_from,optional" format:"network"`
@@ -126,7 +127,7 @@ func Parse(path string, content []byte) (*Inventory, error) {
 			continue
 		}
 		m.BMC.complete(inv.BMC, at.Block("bmc"), inv.BootServer)
-		if other := bmcs.add(m.BMC.Address+" "+m.BMC.System, m); other != nil {
+		if other := bmcs.add(CanonicalBMC(m.BMC.Address)+" "+m.BMC.System, m); other != nil {
 			at.Fail(at.Block("bmc").Key("address"), "if this BMC manages several systems, set system in both blocks",
 				"%s has the same BMC", other.Name)
 		}
@@ -139,7 +140,8 @@ func Parse(path string, content []byte) (*Inventory, error) {
 
 // NeedsDirectory reports whether the file relies on settings that are derived only in the directory of a cluster.
 func (inv *Inventory) NeedsDirectory() bool {
-	return inv.AdmitOperators || slices.ContainsFunc(inv.Machines, func(m Machine) bool { return m.Prefix.IsValid() })
+	derivesNetwork := func(m Machine) bool { return m.Prefix.IsValid() || m.Gateway != "" }
+	return inv.AdmitOperators || slices.ContainsFunc(inv.Machines, derivesNetwork)
 }
 
 // Line returns the line at which the machine's block begins.

@@ -16,7 +16,7 @@ import (
 // mistakes and the notices name the lines of the inventory. What several machines share is reported once.
 func (inv *Inventory) Check(image validate.Image) (notices []string, err error) {
 	if inv.NeedsDirectory() && inv.Complete == nil {
-		return nil, hints.With(fmt.Errorf("%s: admit_operators and an address with a prefix length require the directory of a cluster", inv.Path),
+		return nil, hints.With(fmt.Errorf("%s: admit_operators, gateway and an address with a prefix length require the directory of a cluster", inv.Path),
 			"name that directory in place of the inventory, or remove them")
 	}
 	reported := map[validate.Finding]bool{}
@@ -46,6 +46,9 @@ func (inv *Inventory) Check(image validate.Image) (notices []string, err error) 
 		inv.compareNodes()
 		inv.compareAuditDevices(image.Server)
 		inv.checkInstallNetworks()
+		for _, shared := range inv.SharedHostnames() {
+			notices = append(notices, validate.Finding{Line: shared.Machine.Line(), Message: "notice: " + shared.Problem()}.Text(inv.Path))
+		}
 	}
 	return notices, inv.file.Err()
 }

@@ -111,6 +111,12 @@ func readPerson(path string, role operator.Role) (Person, error) {
 	return Person{name, role, agekey.Bare(key)}, err
 }
 
+// CheckPeople refuses a list in which a name has two keys, a key has two names, or nobody is an admin.
+func CheckPeople(all []Person) error {
+	_, err := distinct(all)
+	return err
+}
+
 // distinct keeps the strongest role of each person, and puts the admins first.
 func distinct(all []Person) ([]Person, error) {
 	var people []Person

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -13,7 +14,12 @@ import (
 // isHostIn reports whether a machine in a network can have an address.
 func isHostIn(network netip.Prefix, address netip.Addr) bool {
 	isInner := network.Contains(address.Prev()) && network.Contains(address.Next())
-	return isInner && address.IsGlobalUnicast()
+	isPointToPoint := network.Contains(address) && network.Bits() == address.BitLen()-1
+	return (isInner || isPointToPoint) && address.IsGlobalUnicast()
+}
+
+func notAHost(network netip.Prefix, address netip.Addr) error {
+	return fmt.Errorf("%s is the first or the last address of %s, which no machine can have", address, network.Masked())
 }
 
 func givenAddresses(s clusterdir.Settings) []netip.Prefix {
@@ -29,25 +35,44 @@ func givenAddresses(s clusterdir.Settings) []netip.Prefix {
 // addresses returns one address for each node.
 func addresses(s clusterdir.Settings) ([]netip.Prefix, error) {
 	all := givenAddresses(s)
-	if len(all) == 0 || len(all) > s.Nodes {
-		return nil, hints.With(fmt.Errorf("--%s names %d addresses for %d nodes", AddressFlag, len(all), s.Nodes), "correct it, or --nodes")
-	}
-	for len(all) < s.Nodes {
+	for len(all) > 0 && len(all) < s.Nodes {
 		last := all[len(all)-1]
 		if !isHostIn(last, last.Addr().Next()) {
-			return nil, hints.With(fmt.Errorf("--%s: the network has no address after %s", AddressFlag, last),
-				"begin with a lower address, or repeat the flag for each node")
+			return nil, hints.With(fmt.Errorf("the network has no address after %s", last),
+				"begin with a lower address, or name one for each node")
 		}
 		all = append(all, netip.PrefixFrom(last.Addr().Next(), last.Bits()))
 	}
-	taken := []string{s.Answer(GatewayFlag)}
-	for _, prefix := range all {
-		if slices.Contains(taken, prefix.Addr().String()) {
-			return nil, fmt.Errorf("--%s: %s is the address of another node or of the gateway", AddressFlag, prefix.Addr())
-		}
-		taken = append(taken, prefix.Addr().String())
+	if len(all) == 0 {
+		return nil, errors.New("no node has an address")
 	}
-	return all, nil
+	return all, checkNodeAddresses(all, s.Nodes)
+}
+
+func checkNodeAddresses(all []netip.Prefix, nodes int) error {
+	if len(all) > nodes {
+		return hints.With(fmt.Errorf("there are %d addresses for %d nodes", len(all), nodes), "name fewer, or raise --nodes")
+	}
+	for i, prefix := range all {
+		if slices.ContainsFunc(all[:i], func(other netip.Prefix) bool { return other.Addr() == prefix.Addr() }) {
+			return fmt.Errorf("%s is the address of another node", prefix.Addr())
+		}
+	}
+	return nil
+}
+
+func fitsOtherNodes(s clusterdir.Settings, value string) error {
+	prefix, _ := netip.ParsePrefix(value) // The question has checked it.
+	return checkNodeAddresses(append(givenAddresses(s), prefix), s.Nodes)
+}
+
+// CheckNotANode refuses the address of a new node as that of something else.
+func CheckNotANode(s clusterdir.Settings, host string) error {
+	all, _ := addresses(s) // The draft reports the error.
+	if slices.ContainsFunc(all, func(node netip.Prefix) bool { return node.Addr().String() == host }) {
+		return fmt.Errorf("%s is the address of a node", host)
+	}
+	return nil
 }
 
 func nodeNetworks(s clusterdir.Settings) []string {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node"
@@ -37,8 +38,20 @@ func checkMachine(m, first inventory.Machine) error {
 			`keep issuer "cluster" in the tls block, with the cluster's host name first in names`)
 	case c.Auth == nil:
 		return hints.With(errors.New("its agent could not log in"), `keep auth "cert" {} in the node block`)
+	case m.Gateway != "" && !routesVia(c, m.Gateway):
+		return hints.With(errors.New("gateway has no effect"),
+			`give address a prefix length, and the shared network block an interface with the label "main"`)
 	}
 	return checkPort(m)
+}
+
+func routesVia(c *node.Config, gateway string) bool {
+	if c.Network == nil {
+		return false
+	}
+	return slices.ContainsFunc(c.Network.Interfaces(), func(link netconf.Interface) bool {
+		return slices.ContainsFunc(link.Routes, func(r netconf.Route) bool { return r.Via == gateway })
+	})
 }
 
 // checkPort finds a machine block in which only one of the two MAC addresses was changed.

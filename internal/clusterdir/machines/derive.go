@@ -95,7 +95,22 @@ func completeNetwork(root *section, m member) {
 		if !link.has("addresses") && !usesDHCP(link, m.prefix.Addr()) {
 			link.add("addresses = [%q]", m.prefix)
 		}
+		if m.gateway != "" {
+			setGateway(link, m.gateway)
+		}
 	}
+}
+
+// setGateway replaces the default route of the gateway's address family.
+func setGateway(link *section, gateway string) {
+	for _, route := range link.children("route") {
+		isDefault := route.value("to") == "default" || strings.HasSuffix(route.value("to"), "/0")
+		hasSameFamily := strings.Contains(route.value("via"), ":") == strings.Contains(gateway, ":")
+		if isDefault && hasSameFamily {
+			route.remove()
+		}
+	}
+	link.add("route {\nto = \"default\"\nvia = %q\n}", gateway)
 }
 
 func usesDHCP(link *section, address netip.Addr) bool {

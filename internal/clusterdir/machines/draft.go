@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -49,8 +50,10 @@ type draft struct {
 	Machines                     []machineDraft
 	Clients, Operators, Networks []string
 	DNS, NTP                     []string
-	Gateway                      string
-	Store                        *store
+	// IsStatic means that the nodes use no DHCP. Gateway is empty unless all of them have the same one.
+	IsStatic bool
+	Gateway  string
+	Store    *store
 	// Merged replaces the usual shared part for an existing cluster.
 	Merged string
 }
@@ -59,6 +62,7 @@ type machineDraft struct {
 	Hardware
 	Name    string
 	Address netip.Prefix
+	Gateway string // empty: the shared one
 }
 
 // Draft returns an inventory whose machines are called CLUSTER-1, CLUSTER-2 and so on.
@@ -89,7 +93,7 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 		result.Secrets[clusterdir.KeysDir+"/backup-access.age"] = []byte(s.Answer(accessKeyFlag) + "\n")
 		result.Secrets[clusterdir.KeysDir+"/backup-secret.age"] = []byte(s.Answer(secretKeyFlag) + "\n")
 	}
-	if d.Gateway == "" && !layout.HasDHCP {
+	if !d.IsStatic && !layout.HasDHCP {
 		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its block in "+layout.File+".")
 	}
 	return result, nil
@@ -97,6 +101,10 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 
 func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 	all, err := addresses(s)
+	if err != nil {
+		return nil, clusterdir.AnswerError{Flag: AddressFlag, Err: err}
+	}
+	via, err := gateways(all, s.Answers[GatewayFlag])
 	if err != nil {
 		return nil, err
 	}
@@ -108,12 +116,17 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 		Networks:  nodeNetworks(s),
 		DNS:       s.Answers[DNSFlag],
 		NTP:       s.Answers[NTPFlag],
-		Gateway:   s.Answer(GatewayFlag),
+		IsStatic:  via[0] != "",
 	}
-	cannotResolve := d.Gateway != "" && len(d.DNS) == 0
-	if cannotResolve && (len(d.NTP) == 0 || checkAddress(d.NTP[0]) != nil) {
-		return nil, hints.With(errors.New("with static addresses and no DNS server, the nodes would find no time server"),
-			"add --"+DNSFlag+", or --"+NTPFlag+" with an IP address")
+	if len(unique(via)) == 1 {
+		d.Gateway = via[0]
+		clear(via)
+	}
+	isAddress := func(host string) bool { return checkAddress(host) == nil }
+	if d.IsStatic && len(d.DNS) == 0 && !slices.ContainsFunc(d.NTP, isAddress) {
+		return nil, clusterdir.AnswerError{Flag: DNSFlag,
+			Err: hints.With(errors.New("with static addresses and no DNS server, the nodes would find no time server"),
+				"name a DNS server, or add --"+NTPFlag+" with an IP address")}
 	}
 	if location := s.Answer(storeFlag); location != "" {
 		d.Store, err = parseStore(location)
@@ -124,7 +137,7 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 		d.Store.Region = s.Answer(regionFlag)
 	}
 	for i, address := range all {
-		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], Address: address,
+		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], Address: address, Gateway: via[i],
 			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1)})
 	}
 	if s.Adopted != nil {
@@ -133,7 +146,7 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 	return d, err
 }
 
-// check finds the mistakes that no single answer shows, such as a gateway in another network.
+// check finds the mistakes that no single answer shows.
 func (d *draft) check() error {
 	shared, err := render("shared", d)
 	if err != nil {
@@ -150,6 +163,7 @@ func (d *draft) check() error {
 		mac := strings.Replace(machine.MAC, Placeholder, "02:00:00:00:00:01", 1)
 		m := newMember(machine.Name, mac, machine.Address.Addr().String(), d.Parameters)
 		m.prefix = machine.Address
+		m.gateway = machine.Gateway
 		sample.members = append(sample.members, m)
 	}
 	image := node.ImageOf(d.Server, d.Parameters)

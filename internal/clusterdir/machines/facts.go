@@ -43,6 +43,7 @@ func (s *Inventory) readFacts() derived.Facts {
 		}
 		f.Differences = append(f.Differences, s.compareNetwork(m)...)
 	}
+	f.Differences = append(f.Differences, s.compareHostnames()...)
 	f.Discovery = discovery(f.Targets)
 	return f
 }
@@ -111,4 +112,17 @@ func (s *Inventory) compareNetwork(m inventory.Machine) derived.Differences {
 	return derived.Differences{s.at(m.Line()).Differs(derived.BlocksChanges,
 		"add a network block to the shared node block: docs/reference/directory.md#machines",
 		"%s would use DHCP, while other machines have network blocks of their own", m.Name)}
+}
+
+// compareHostnames only warns once the cluster has started, because a reload cannot rename a node.
+func (s *Inventory) compareHostnames() derived.Differences {
+	const fix = "delete hostname, so that each node gets the name of its machine, or give each its own; " +
+		"a node that has started must then be replaced"
+	var all derived.Differences
+	for _, shared := range s.Written.SharedHostnames() {
+		for _, effect := range []derived.Effect{derived.BlocksFirstStart, derived.NeedsEdit} {
+			all = append(all, s.at(shared.Machine.Line()).Differs(effect, fix, "%s", shared.Problem()))
+		}
+	}
+	return all
 }

@@ -71,6 +71,26 @@ func TestShortBlockAmongStaticLongOnesNeedsASharedNetwork(t *testing.T) {
 	expect(t, s.differences().Blocked(), none)
 }
 
+func TestSharedHostnameBlocksOnlyTheFirstStart(t *testing.T) {
+	s := newSite(t)
+	s.add("prod-4", "address = \"192.0.2.14/24\"\nnode {\nnetwork { hostname = \"PROD-2\" }\n}")
+	expect(t, s.differences().Blocked(), `hcl:\d+: prod-4 has the same hostname as prod-2`)
+	s.start()
+	expect(t, s.differences().Blocked(), none)
+	expect(t, s.differences().Warnings(), "the same hostname")
+}
+
+func TestGatewayOfAMachineReplacesTheSharedRoute(t *testing.T) {
+	s := newSite(t)
+	s.add("prod-4", "address = \"198.51.100.14/24\"\ngateway = \"198.51.100.1\"")
+	for i, want := range map[int]string{0: "192.0.2.1", 3: "198.51.100.1"} {
+		expect(t, s.forNew().Machines[i].Config.Network.Ethernets[0].Routes, `^\[{0.0.0.0/0 `+want+` [^}]*}\]$`)
+	}
+	s.edit(`(?s)ethernet "main" {.*?\n    }`, "")
+	_, err := Open(s.dir, inventoryFile, s.image)
+	expect(t, err, "prod-4: gateway has no effect")
+}
+
 func TestRecipientsAreComparedWithThePrivateKey(t *testing.T) {
 	key := must.Get(age.GenerateX25519Identity())
 	for place, s := range map[string]*site{`libvirt.hcl:\d\d: `: oldSite(t), "backup.pub:1: ": newSite(t)} {

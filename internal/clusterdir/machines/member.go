@@ -18,6 +18,8 @@ type member struct {
 	host      string
 	// prefix is the host with the length of its network. It is invalid if no machine block gives that length.
 	prefix netip.Prefix
+	// gateway is empty unless the machine block states one.
+	gateway string
 	// The other members reach the node at these URLs. clusterAddr is empty for a template.
 	apiAddr, clusterAddr string
 	// isLongForm means that the machine block states api_addr, as in the directories of earlier releases.
@@ -42,6 +44,7 @@ func membersOf(inv *inventory.Inventory, parameters map[string]string) []member 
 		}
 		m.isLongForm = own.has("api_addr")
 		m.hasOwnNetwork = own.has("network")
+		m.gateway = machine.Gateway
 		m.prefix = machine.Prefix
 		if !m.prefix.IsValid() {
 			m.prefix = prefixOfNeighbour(inv, m.host)

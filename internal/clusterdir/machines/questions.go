@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 )
 
 // The flags of init that describe the network and the backups. A platform that knows an answer may set it itself.
@@ -31,22 +31,23 @@ const (
 func Questions() []clusterdir.Question {
 	hasStore := func(s clusterdir.Settings) bool { return s.Answer(storeFlag) != "" }
 	return []clusterdir.Question{
-		{Flag: AddressFlag, Repeated: true, Check: checkNodeAddress,
+		{Flag: AddressFlag, Repeated: true, Clean: cleanPrefix, Check: checkNodeAddress, Fits: fitsOtherNodes,
 			Usage:  "`ADDRESS` of a node with its prefix length; further nodes get the following addresses",
 			Prompt: "Address of the first node, such as 10.1.0.11/24"},
-		{Flag: GatewayFlag, Optional: true, Check: checkAddress,
-			Usage:  "`ADDRESS` of the default gateway; without it, your DHCP server must give the nodes their addresses",
+		{Flag: GatewayFlag, Optional: true, Repeated: true, Clean: cleanGateway, Check: checkAddress, Fits: fitsNetworks,
+			Enough: servesAllNetworks,
+			Usage:  "`ADDRESS` of the default gateway in each network of the nodes; without any, your DHCP server must give the nodes their addresses",
 			Prompt: "Default gateway (none: your DHCP server gives the nodes these addresses)"},
-		{Flag: DNSFlag, Optional: true, Repeated: true, Check: checkAddress,
+		{Flag: DNSFlag, Optional: true, Repeated: true, Clean: CleanHost, Check: checkResolver,
 			Usage:  "`ADDRESS` of a DNS server",
 			Prompt: "DNS servers (none: those of DHCP)"},
-		{Flag: NTPFlag, Optional: true, Repeated: true, Check: CheckHost,
+		{Flag: NTPFlag, Optional: true, Repeated: true, Clean: CleanHost, Check: CheckHost,
 			Usage:  "`HOST` of a time server",
 			Prompt: "Time servers (none: public ones)"},
-		{Flag: ClientsFlag, Repeated: true, Check: checkNetwork, Default: nodeNetworks,
+		{Flag: ClientsFlag, Repeated: true, Clean: cleanPrefix, Check: checkNetwork, Default: nodeNetworks,
 			Usage:  "`NETWORK` from which clients may use the cluster",
 			Prompt: "Networks of the clients"},
-		{Flag: OperatorsFlag, Repeated: true, Check: checkNetwork, Default: operatorNetworks,
+		{Flag: OperatorsFlag, Repeated: true, Clean: cleanPrefix, Check: checkNetwork, Default: operatorNetworks,
 			Usage:  "`NETWORK` of the computers of the administrators and the key holders",
 			Prompt: "Networks of the administrators and the key holders"},
 		{Flag: storeFlag, Optional: true, Check: checkStore,
@@ -65,33 +66,51 @@ func Questions() []clusterdir.Question {
 }
 
 func checkNodeAddress(value string) error {
+	address, length, hasLength := strings.Cut(value, "/")
+	if err := checkReachable(address); err != nil {
+		return err
+	}
 	prefix, err := netip.ParsePrefix(value)
 	switch {
-	case err != nil || prefix.IsSingleIP():
-		return hints.With(fmt.Errorf("%q is not the address of a machine with the prefix length of its network", value),
-			"write it as 10.1.0.11/24")
-	case !prefix.Addr().IsGlobalUnicast():
-		return hints.With(fmt.Errorf("other machines cannot reach %s", prefix.Addr()),
-			"choose an address that is not loopback, link-local or multicast")
+	case !hasLength:
+		return hints.With(fmt.Errorf("%s has no prefix length", address), "add that of its network, as in "+address+"/24")
+	case err != nil || prefix.Bits() == 0:
+		return hints.With(fmt.Errorf("%q is neither a prefix length nor a netmask for %s", length, address), "write it as 10.1.0.11/24")
+	case prefix.IsSingleIP():
+		return hints.With(fmt.Errorf("the network %s has no room for a gateway or another node", prefix),
+			"write the prefix length of the machine's network, as in 10.1.0.11/24")
 	case !isHostIn(prefix, prefix.Addr()):
-		return fmt.Errorf("%s is the first or the last address of %s, which no machine can have", prefix.Addr(), prefix.Masked())
+		return notAHost(prefix, prefix.Addr())
 	}
 	return nil
 }
 
 func checkAddress(value string) error {
-	if _, err := netip.ParseAddr(value); err != nil {
-		return fmt.Errorf("%q is not an IP address", value)
+	_, err := inventory.ParseIP(value)
+	return err
+}
+
+func checkReachable(value string) error {
+	address, err := inventory.ParseIP(value)
+	if err == nil && !address.IsGlobalUnicast() {
+		return hints.With(fmt.Errorf("other machines cannot reach %s", address),
+			"choose an address that is not loopback, link-local or multicast")
 	}
-	return nil
+	return err
+}
+
+// checkResolver also accepts the link-local IPv4 addresses at which some hypervisors answer.
+func checkResolver(value string) error {
+	if address, err := netip.ParseAddr(value); err == nil && address.Is4() && address.IsLinkLocalUnicast() {
+		return nil
+	}
+	return checkReachable(value)
 }
 
 // CheckHost accepts a DNS name or an IP address.
 func CheckHost(value string) error {
-	if checkAddress(value) != nil && !names.IsHost(value) {
-		return fmt.Errorf("%q is neither a DNS name nor an IP address", value)
-	}
-	return nil
+	_, err := inventory.ParseHost(value)
+	return err
 }
 
 func checkNetwork(value string) error {

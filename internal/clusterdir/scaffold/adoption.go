@@ -144,7 +144,7 @@ func (d *draft) importedRoot() (*pki.Pair, error) {
 	}
 	root, err := pki.ImportRoot(d.settings.Answer(caFlag), key)
 	if err != nil {
-		return nil, hints.With(fmt.Errorf("--%s: %w", caKeyFlag, err), "without --"+caKeyFlag+", the nodes get a new CA")
+		return nil, hints.With(clusterdir.AnswerError{Flag: caKeyFlag, Err: err}, "without --"+caKeyFlag+", the nodes get a new CA")
 	}
 	return &root, nil
 }
@@ -156,7 +156,7 @@ func (d *draft) trustOldCA(set *keys.Set) error {
 	}
 	old, _, err := pki.ReadCertificates(d.settings.Answer(caFlag))
 	if err != nil {
-		return fmt.Errorf("--%s: %w", caFlag, err)
+		return clusterdir.AnswerError{Flag: caFlag, Err: err}
 	}
 	set.Files[newCAFile] = set.Files[clusterdir.ClusterCA]
 	set.Files[clusterdir.ClusterCA] = slices.Concat(set.Files[newCAFile], certificates.Encode(old))
@@ -166,15 +166,16 @@ func (d *draft) trustOldCA(set *keys.Set) error {
 func (d *draft) addCredentials(set *keys.Set) error {
 	files, _, err := seed.ReadCredentials(d.settings.Answers[credentialFlag])
 	if err != nil {
-		return fmt.Errorf("--%s: %w", credentialFlag, err)
+		return clusterdir.AnswerError{Flag: credentialFlag, Err: err}
 	}
 	given := slices.Sorted(maps.Keys(files))
 	needed := slices.Sorted(slices.Values(d.neededCredentials()))
 	if !slices.Equal(given, needed) {
-		return fmt.Errorf("--%s: node.hcl needs exactly these credentials: %s", credentialFlag, strings.Join(needed, ", "))
+		return clusterdir.AnswerError{Flag: credentialFlag,
+			Err: fmt.Errorf("node.hcl needs exactly these credentials: %s", strings.Join(needed, ", "))}
 	}
 	if err := validate.CheckCredentials(d.adopted.Config, files, time.Now()); err != nil {
-		return fmt.Errorf("--%s: %w", credentialFlag, err)
+		return clusterdir.AnswerError{Flag: credentialFlag, Err: err}
 	}
 	for _, name := range given {
 		file := clusterdir.KeysDir + "/" + name + keyfile.Suffix

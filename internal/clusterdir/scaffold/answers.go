@@ -1,20 +1,13 @@
 package scaffold
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/keyfile"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -23,56 +16,215 @@ type FlagError struct{ error }
 
 func (e FlagError) Unwrap() error { return e.error }
 
-// interview is one pass through the questions.
+// interview keeps the answers of one run of init, whatever goes wrong with some of them.
 type interview struct {
-	given    map[string][]string // by flag, with the values of secrets in place of their files
-	terminal Terminal            // nil: nothing is asked
+	Request
+	answers  map[string]answer // by flag
+	hasAsked bool
+}
 
-	settings clusterdir.Settings
-	missing  []clusterdir.Question
-	unused   []string // flags that other answers make meaningless
+type answer struct {
+	values   []string
+	isTyped  bool
+	isSecret bool // The value stands in place of its file.
+	// isProposal means that a person has accepted the values that the question proposed.
+	isProposal bool
 }
 
 // choosePlatform comes first, because all other questions depend on it.
-func (r Request) choosePlatform() (clusterdir.Platform, error) {
-	s, err := r.settle([]clusterdir.Question{r.platformQuestion()}, clusterdir.Settings{})
+func (v *interview) choosePlatform() (clusterdir.Platform, error) {
+	s, err := v.settle([]clusterdir.Question{v.platformQuestion()}, clusterdir.Settings{}, nil)
 	if err != nil {
 		return nil, err
 	}
 	name := s.Answer(platformFlag)
 	var foreign []error
-	for _, f := range Flags(r.Platforms) {
-		if len(r.Flags[f.Name]) > 0 && len(f.Platforms) > 0 && !slices.Contains(f.Platforms, name) {
+	for _, f := range Flags(v.Platforms) {
+		if len(v.Flags[f.Name]) > 0 && len(f.Platforms) > 0 && !slices.Contains(f.Platforms, name) {
 			foreign = append(foreign, fmt.Errorf("--%s is for %s, and not for %s", f.Name, strings.Join(f.Platforms, ", "), name))
 		}
 	}
 	if len(foreign) > 0 {
 		return nil, FlagError{errors.Join(foreign...)}
 	}
-	return r.Platforms[slices.IndexFunc(r.Platforms, func(p clusterdir.Platform) bool { return p.Name() == name })], nil
+	return v.Platforms[slices.IndexFunc(v.Platforms, func(p clusterdir.Platform) bool { return p.Name() == name })], nil
 }
 
-// settle adds the answers to some questions. It asks nothing if the flags are enough, and otherwise asks all open questions.
-func (r Request) settle(questions []clusterdir.Question, known clusterdir.Settings) (clusterdir.Settings, error) {
-	given, err := r.readFlags(questions)
-	if err != nil {
+// settle adds the answers to some questions. It asks nothing if no flag is missing. Otherwise it asks all open questions,
+// and then lets a person change answers until they fit together. verify may be nil.
+func (v *interview) settle(questions []clusterdir.Question, known clusterdir.Settings, verify verifier) (clusterdir.Settings, error) {
+	if err := v.readFlags(questions); err != nil {
 		return known, FlagError{err}
 	}
-	v := &interview{given: given}
-	err = v.conduct(questions, known)
-	if len(v.missing) > 0 && r.Terminal != nil {
-		v = &interview{given: given, terminal: r.Terminal}
-		err = v.conduct(questions, known)
+	p := v.useFlags(questions, known)
+	if len(p.missing) == 0 || v.Terminal == nil {
+		if err := p.check(verify); err != nil {
+			return known, FlagError{err}
+		}
+		return p.settings, nil
 	}
+	for {
+		p, err := v.askOpenQuestions(questions, known)
+		if err != nil {
+			return known, err
+		}
+		mistake := p.check(verify)
+		if mistake == nil {
+			return p.settings, nil
+		}
+		if err := v.reopen(questions, mistake); err != nil {
+			return known, err
+		}
+	}
+}
+
+// readFlags reports all wrong values at once. It reads each secret only once, because its file may be a pipe.
+func (v *interview) readFlags(questions []clusterdir.Question) error {
+	var wrong []error
+	for _, q := range questions {
+		if len(v.Flags[q.Flag]) > 1 && !q.Repeated {
+			wrong = append(wrong, fmt.Errorf("--%s is given more than once", q.Flag))
+			continue
+		}
+		a, err := readFlag(q, v.Flags[q.Flag])
+		if err == nil && len(a.values) > 0 {
+			v.answers[q.Flag] = a
+		}
+		wrong = append(wrong, err)
+	}
+	return errors.Join(wrong...)
+}
+
+func readFlag(q clusterdir.Question, arguments []string) (answer, error) {
+	a := answer{isSecret: q.Secret}
+	var wrong []error
+	for _, argument := range arguments {
+		value, err := readValue(q, argument)
+		if err != nil {
+			wrong = append(wrong, clusterdir.AnswerError{Flag: q.Flag, Err: err})
+		}
+		a.values = append(a.values, value)
+	}
+	return a, errors.Join(wrong...)
+}
+
+// useFlags takes the proposal for each question without a flag.
+func (v *interview) useFlags(questions []clusterdir.Question, known clusterdir.Settings) *pass {
+	p := newPass(known)
+	for _, q := range questions {
+		a, isGiven := v.answers[q.Flag]
+		if p.skips(q, a) {
+			continue
+		}
+		if !isGiven {
+			a.values = p.proposal(q)
+		}
+		if len(a.values) == 0 && !q.Optional {
+			p.missing = append(p.missing, q)
+		}
+		if isGiven && p.mistake == nil {
+			p.mistake = p.misfit(q, a.values)
+		}
+		p.note(q.Flag, a.values)
+	}
+	return p
+}
+
+func (v *interview) askOpenQuestions(questions []clusterdir.Question, known clusterdir.Settings) (*pass, error) {
+	p := newPass(known)
+	for _, q := range questions {
+		if p.skips(q, v.answers[q.Flag]) {
+			continue
+		}
+		if v.isOpen(q, p) {
+			a, err := ask(v.Terminal, q, p.settings, p.proposal(q))
+			v.answers[q.Flag] = a
+			v.hasAsked = v.hasAsked || len(a.values) > 0
+			if err != nil {
+				return nil, err
+			}
+		}
+		p.note(q.Flag, v.answers[q.Flag].values)
+	}
+	return p, nil
+}
+
+// isOpen reports whether a question has no answer, or one that the earlier answers have outdated.
+func (v *interview) isOpen(q clusterdir.Question, p *pass) bool {
+	a, isAnswered := v.answers[q.Flag]
+	hasOtherProposal := a.isProposal && !slices.Equal(a.values, p.proposal(q))
+	if !isAnswered || hasOtherProposal {
+		return true
+	}
+	err := p.misfit(q, a.values)
+	if err != nil {
+		v.Terminal.Say(err.Error())
+	}
+	return err != nil
+}
+
+// verifier finds the mistakes that only the complete settings show.
+type verifier func(clusterdir.Settings) error
+
+// pass is one pass through the questions.
+type pass struct {
+	settings clusterdir.Settings
+	missing  []clusterdir.Question
+	mistake  error    // the first value that does not fit the earlier ones
+	unused   []string // flags that other answers make meaningless
+}
+
+func newPass(known clusterdir.Settings) *pass {
+	p := &pass{settings: known}
+	p.settings.Answers = map[string][]string{}
+	maps.Copy(p.settings.Answers, known.Answers)
+	return p
+}
+
+// skips reports whether a question is meaningless, and notes a flag that answers it all the same.
+func (p *pass) skips(q clusterdir.Question, a answer) bool {
+	if q.Applies == nil || q.Applies(p.settings) {
+		return false
+	}
+	if len(a.values) > 0 && !a.isTyped {
+		p.unused = append(p.unused, q.Flag)
+	}
+	return true
+}
+
+func (p *pass) proposal(q clusterdir.Question) []string {
+	if q.Default == nil {
+		return nil
+	}
+	return q.Default(p.settings)
+}
+
+func (p *pass) misfit(q clusterdir.Question, values []string) error {
+	if err := fits(q, p.settings, values); err != nil {
+		return clusterdir.AnswerError{Flag: q.Flag, Err: err}
+	}
+	return nil
+}
+
+func (p *pass) check(verify verifier) error {
 	switch {
-	case err != nil:
-		return known, err
-	case len(v.missing) > 0:
-		return known, FlagError{describeMissing(v.missing)}
-	case len(v.unused) > 0:
-		return known, FlagError{fmt.Errorf("with the other settings, these flags have no effect: --%s", strings.Join(v.unused, ", --"))}
+	case len(p.missing) > 0:
+		return describeMissing(p.missing)
+	case p.mistake != nil:
+		return p.mistake
+	case len(p.unused) > 0:
+		return unusedFlags(p.unused)
+	case verify == nil:
+		return nil
 	}
-	return v.settings, nil
+	return verify(p.settings)
+}
+
+// unusedFlags is the error for flags that other answers make meaningless.
+type unusedFlags []string
+
+func (u unusedFlags) Error() string {
+	return "with the other settings, these flags have no effect: --" + strings.Join(u, ", --")
 }
 
 func describeMissing(questions []clusterdir.Question) error {
@@ -83,128 +235,13 @@ func describeMissing(questions []clusterdir.Question) error {
 	return errors.New(strings.Join(lines, "\n"))
 }
 
-// readFlags reports all wrong values at once. It reads each secret only once, because its file may be a pipe.
-func (r Request) readFlags(questions []clusterdir.Question) (map[string][]string, error) {
-	given := map[string][]string{}
-	var wrong []error
-	for _, q := range questions {
-		if len(r.Flags[q.Flag]) > 1 && !q.Repeated {
-			wrong = append(wrong, fmt.Errorf("--%s is given more than once", q.Flag))
-			continue
-		}
-		for _, argument := range r.Flags[q.Flag] {
-			value, err := readValue(q, argument)
-			if err != nil {
-				wrong = append(wrong, fmt.Errorf("--%s: %w", q.Flag, err))
-			}
-			given[q.Flag] = append(given[q.Flag], value)
-		}
-	}
-	return given, errors.Join(wrong...)
-}
-
-func readValue(q clusterdir.Question, argument string) (string, error) {
-	argument = expandHome(argument)
-	if !q.Secret {
-		return argument, check(q, argument)
-	}
-	content, err := keyfile.Read(argument)
-	if failure, ok := errors.AsType[*fs.PathError](err); ok { // Somebody may have written the secret in place of the path.
-		return "", fmt.Errorf("cannot read the file: %w", failure.Err)
-	}
-	if err != nil {
-		return "", err
-	}
-	line, err := text.Line(content)
-	if err != nil || bytes.ContainsAny(line, "\r\n") {
-		return "", fmt.Errorf("%s must contain the secret as its only line", argument)
-	}
-	return string(line), check(q, string(line))
-}
-
-func check(q clusterdir.Question, value string) error {
-	switch {
-	case value == "":
-		return errors.New("the value is empty")
-	case q.Check == nil:
-		return nil
-	}
-	err := q.Check(value)
-	if err != nil && q.Repeated && strings.Contains(value, ",") {
-		return hints.With(err, "give the values one at a time, each as an answer or a flag of its own")
-	}
-	return err
-}
-
-// expandHome handles ~/FILE and NAME=~/FILE, which a terminal and some shells leave as they are.
-func expandHome(value string) string {
-	before, rest, found := strings.Cut(value, "~/")
-	beginsPath := before == "" || strings.HasSuffix(before, "=")
-	home, err := os.UserHomeDir()
-	if !found || !beginsPath || err != nil {
-		return value
-	}
-	return before + filepath.Join(home, rest)
-}
-
-func (v *interview) conduct(questions []clusterdir.Question, known clusterdir.Settings) error {
-	v.settings = known
-	v.settings.Answers = map[string][]string{}
-	maps.Copy(v.settings.Answers, known.Answers)
-	for _, q := range questions {
-		if q.Applies != nil && !q.Applies(v.settings) {
-			if len(v.given[q.Flag]) > 0 {
-				v.unused = append(v.unused, q.Flag)
-			}
-			continue
-		}
-		values, err := v.answer(q)
-		if err != nil {
-			return err
-		}
-		if len(values) == 0 && !q.Optional {
-			v.missing = append(v.missing, q)
-		}
-		v.note(q.Flag, values)
-	}
-	return nil
-}
-
-func (v *interview) answer(q clusterdir.Question) ([]string, error) {
-	if values := v.given[q.Flag]; len(values) > 0 {
-		return values, v.checkGiven(q)
-	}
-	var proposed []string
-	if q.Default != nil {
-		proposed = q.Default(v.settings)
-	}
-	if v.terminal == nil {
-		return proposed, nil
-	}
-	return ask(v.terminal, q, v.settings, proposed)
-}
-
-// checkGiven spares a person the remaining questions. Without a terminal, an earlier answer may be missing, and the complete
-// settings are checked anyway.
-func (v *interview) checkGiven(q clusterdir.Question) error {
-	if v.terminal == nil || q.Fits == nil {
-		return nil
-	}
-	for _, value := range v.given[q.Flag] {
-		if err := q.Fits(v.settings, value); err != nil {
-			return FlagError{fmt.Errorf("--%s: %w", q.Flag, err)}
-		}
-	}
-	return nil
-}
-
 // note fills the fields in at once, because later questions use them.
-func (v *interview) note(flag string, values []string) {
-	s := &v.settings
+func (p *pass) note(flag string, values []string) {
+	s := &p.settings
 	s.Answers[flag] = values
 	switch flag {
 	case nameFlag:
-		s.Hostname = strings.ToLower(s.Answer(flag))
+		s.Hostname = s.Answer(flag)
 	case clusterFlag:
 		s.Cluster = s.Answer(flag)
 	case serverFlag:

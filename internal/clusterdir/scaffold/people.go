@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +13,6 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -22,85 +21,127 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
-// parsePerson reads NAME=KEY, NAME=FILE or NAME. Its errors quote no key, which might be the private one.
-func parsePerson(value string, role operator.Role) (keys.Person, error) {
+// peopleReader turns answers into people.
+type peopleReader struct {
+	identity *holder.Identity
+	// pipes keeps what can be read only once, by its path.
+	pipes map[string][]byte
+}
+
+func newPeopleReader(identity *holder.Identity) *peopleReader {
+	return &peopleReader{identity: identity, pipes: map[string][]byte{}}
+}
+
+// parse reads NAME=KEY, NAME=FILE or NAME. Its errors quote no key, which might be the private one.
+func (r *peopleReader) parse(value string) (name string, key publicKey, err error) {
 	name, source, hasKey := strings.Cut(value, "=")
+	name = strings.TrimSpace(name)
 	if keys.CheckName(name) != nil {
-		return keys.Person{}, hints.With(errors.New("a person has no valid name"),
+		return "", key, hints.With(errors.New("a person has no valid name"),
 			"write NAME=FILE or NAME=KEY, as in alice=alice.pub, with letters, digits, dots and dashes in the name")
 	}
 	if !hasKey {
-		return keys.Person{Name: name, Role: role}, nil
+		return name, key, nil
 	}
-	key, err := holder.ReadPublicKey(strings.TrimSpace(source))
+	key, err = r.readKey(strings.TrimSpace(source))
 	if err != nil {
-		return keys.Person{}, fmt.Errorf("%s: %w", name, err)
+		return "", key, fmt.Errorf("%s: %w", name, err)
 	}
-	return keys.Person{Name: name, Role: role, Key: agekey.Bare(key)}, nil
+	return name, key, nil
 }
 
-func checkPerson(value string) error {
-	_, source, _ := strings.Cut(value, "=")
-	if info, err := os.Stat(source); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		return nil // It can be read only once, which readPeople does.
-	}
-	_, err := parsePerson(value, "")
+func (r *peopleReader) check(value string) error {
+	_, _, err := r.parse(value)
 	return err
 }
 
-func checkPersonWithKey(value string) error {
+func (r *peopleReader) checkWithKey(value string) error {
 	if !strings.Contains(value, "=") {
 		return hints.With(errors.New("a person needs a name and a public key"), "write NAME=FILE or NAME=KEY, as in alice=alice.pub")
 	}
-	return checkPerson(value)
+	return r.check(value)
+}
+
+// fits compares one more person of a flag with the earlier ones.
+func (r *peopleReader) fits(flag string) func(clusterdir.Settings, string) error {
+	return func(s clusterdir.Settings, value string) error {
+		answers := maps.Clone(s.Answers)
+		answers[flag] = append(answers[flag], value)
+		p, err := r.read(answers)
+		if err != nil || len(p.holders) == 0 { // The user becomes the holder only at the end.
+			return err
+		}
+		return p.complete(len(p.holders))
+	}
 }
 
 // people are those of a new directory.
 type people struct {
 	holders, admins, readers []keys.Person
+	// guesses name the keys that were chosen among several.
+	guesses []string
 	// ownKey is a new key for a user who had none, or nil.
 	ownKey *age.X25519Identity
 }
 
 func (p *people) all() []keys.Person { return slices.Concat(p.admins, p.holders, p.readers) }
 
-// readPeople also enters the holders into the settings.
-func readPeople(s *clusterdir.Settings, identity *holder.Identity) (*people, error) {
+func (r *peopleReader) read(answers map[string][]string) (*people, error) {
+	p := &people{}
 	var wrong []error
 	read := func(flag string, role operator.Role) (list []keys.Person) {
-		for _, value := range s.Answers[flag] {
-			person, err := parsePerson(value, role)
+		for _, value := range answers[flag] {
+			name, key, err := r.parse(value)
 			if err != nil {
-				wrong = append(wrong, fmt.Errorf("--%s: %w", flag, err))
+				wrong = append(wrong, clusterdir.AnswerError{Flag: flag, Err: err})
 			}
-			list = append(list, person)
+			if key.isGuess && !slices.Contains(p.guesses, key.describeGuess(name)) {
+				p.guesses = append(p.guesses, key.describeGuess(name))
+			}
+			list = append(list, keys.Person{Name: name, Role: role, Key: key.text})
 		}
 		return list
 	}
-	p := &people{
-		holders: read(holderFlag, operator.Holder),
-		admins:  read(adminFlag, operator.Admin),
-		readers: read(readerFlag, operator.Reader),
-	}
-	if len(wrong) > 0 {
-		return nil, errors.Join(wrong...)
+	p.holders = read(holderFlag, operator.Holder)
+	p.admins = read(adminFlag, operator.Admin)
+	p.readers = read(readerFlag, operator.Reader)
+	return p, errors.Join(wrong...)
+}
+
+// readAll also enters the holders into the settings.
+func (r *peopleReader) readAll(s *clusterdir.Settings) (*people, error) {
+	p, err := r.read(s.Answers)
+	if err != nil {
+		return nil, err
 	}
 	if len(p.holders) == 0 {
-		if err := p.addUser(identity); err != nil {
+		if err := p.addUser(r.identity); err != nil {
 			return nil, hints.With(err, "name the key holders with --holder NAME=KEY")
 		}
 	}
-	for _, h := range p.holders {
-		s.Holders.Holders = append(s.Holders.Holders, keyshares.Holder{Name: h.Name, Key: h.Key})
-	}
-	checked := s.Holders
+	threshold := s.Holders.Threshold
+	s.Holders = p.roster(threshold)
 	if s.Adopted != nil { // The cluster keeps its threshold.
-		checked.Threshold = len(checked.Holders)
+		threshold = len(p.holders)
 	}
-	if err := cmp.Or(checked.Validate(), p.completeAdmins(s.Holders)); err != nil {
-		return nil, err
+	return p, p.complete(threshold)
+}
+
+func (p *people) roster(threshold int) keyshares.Roster {
+	roster := keyshares.Roster{Threshold: threshold}
+	for _, h := range p.holders {
+		roster.Holders = append(roster.Holders, keyshares.Holder{Name: h.Name, Key: h.Key})
 	}
-	return p, nil
+	return roster
+}
+
+// complete gives the admins their keys, and compares all people with each other.
+func (p *people) complete(threshold int) error {
+	roster := p.roster(threshold)
+	if err := cmp.Or(roster.Validate(), p.completeAdmins(roster)); err != nil {
+		return err
+	}
+	return keys.CheckPeople(p.all())
 }
 
 func (p *people) completeAdmins(holders keyshares.Roster) error {
@@ -112,7 +153,7 @@ func (p *people) completeAdmins(holders keyshares.Roster) error {
 	for i, admin := range p.admins {
 		p.admins[i].Key = cmp.Or(admin.Key, holders.KeyOf(admin.Name))
 		if p.admins[i].Key == "" {
-			return hints.With(fmt.Errorf("--%s: %s is not a holder", adminFlag, admin.Name), "write NAME=FILE or NAME=KEY")
+			return hints.With(fmt.Errorf("the admin %s is not a holder", admin.Name), "write NAME=FILE or NAME=KEY")
 		}
 	}
 	return nil

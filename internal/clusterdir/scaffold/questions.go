@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
@@ -45,35 +46,35 @@ func (r Request) platformQuestion() clusterdir.Question {
 	for _, p := range r.Platforms {
 		all = append(all, p.Name())
 	}
-	return clusterdir.Question{Flag: platformFlag, Check: oneOf(all...),
+	return clusterdir.Question{Flag: platformFlag, Clean: strings.ToLower, Check: oneOf(all...),
 		Usage:  "`PLATFORM` on which the cluster runs: " + strings.Join(all, ", "),
 		Prompt: "Platform (" + strings.Join(all, ", ") + ")"}
 }
 
-func (r Request) commonQuestions() []clusterdir.Question {
+func (r Request) commonQuestions(people *peopleReader) []clusterdir.Question {
 	return []clusterdir.Question{
-		{Flag: nameFlag, Check: checkHostname, Default: labHostname,
+		{Flag: nameFlag, Clean: machines.CleanHost, Check: checkHostname, Default: labHostname,
 			Usage:  "DNS `NAME` under which clients will reach the cluster",
 			Prompt: "DNS name under which clients will reach the cluster, such as vault.example.net"},
 		{Flag: clusterFlag, Check: checkCluster, Default: r.nameOfDirectory,
 			Usage:  "`NAME` of the cluster; the default is the name of DIR",
 			Prompt: "Name of the cluster"},
-		{Flag: serverFlag, Check: oneOf("vault", "openbao"), Default: always("vault"),
+		{Flag: serverFlag, Clean: strings.ToLower, Check: oneOf("vault", "openbao"), Default: always("vault"),
 			Usage:  "`SERVER` to run: vault, which is the default, or openbao",
 			Prompt: "Server (vault, openbao)"},
 		{Flag: nodesFlag, Check: numberUpTo(maxNodes), Default: always("3"),
 			Usage:  "`NUMBER` of nodes; the default is 3",
 			Prompt: "Number of nodes"},
-		{Flag: holderFlag, Optional: true, Repeated: true, Check: checkPersonWithKey,
+		{Flag: holderFlag, Optional: true, Repeated: true, Check: people.checkWithKey, Fits: people.fits(holderFlag),
 			Usage:  "a key holder as `NAME=KEY`, with a public SSH or age key or its file; the default is you alone",
 			Prompt: "Key holders as NAME=FILE, with a public SSH or age key (none: you alone)"},
 		{Flag: thresholdFlag, Check: numberUpTo(20), Fits: fitsHolders, Default: majority,
 			Usage:  "`NUMBER` of key holders who must act together; the default is the majority",
 			Prompt: "Number of key holders who must act together"},
-		{Flag: adminFlag, Optional: true, Repeated: true, Check: checkPerson,
+		{Flag: adminFlag, Optional: true, Repeated: true, Check: people.check, Fits: people.fits(adminFlag),
 			Usage:  "an admin, who gets all private keys and needs no second person, as `NAME=KEY` or a holder's name; the default is all holders",
 			Prompt: "Admins, who can each read all secrets and need no second person, as NAME=FILE or a holder's name (none: all holders)"},
-		{Flag: readerFlag, Optional: true, Repeated: true, Check: checkPersonWithKey,
+		{Flag: readerFlag, Optional: true, Repeated: true, Check: people.checkWithKey, Fits: people.fits(readerFlag),
 			Usage:  "a person or a CI job that may only look, as `NAME=KEY`",
 			Prompt: "People or CI jobs that may only look, as NAME=FILE"},
 	}
@@ -137,9 +138,12 @@ func checkCluster(value string) error {
 }
 
 func checkHostname(value string) error {
+	if err := machines.CheckHost(value); err != nil {
+		return err
+	}
 	var scope pki.Scope
 	if scope.Add(value) != nil || len(scope.Domains) == 0 {
-		return hints.With(fmt.Errorf("%q is not a DNS name", value), "write it as vault.example.net; it need not exist yet")
+		return hints.With(fmt.Errorf("%q is an IP address, and not a DNS name", value), "write it as vault.example.net; it need not exist yet")
 	}
 	reserved := []string{clusterdir.AdminDomain, clusterdir.BreakGlassDomain}
 	if slices.ContainsFunc(reserved, scope.Contains) || names.InDomains(scope.Domains[0], reserved) {
@@ -172,7 +176,7 @@ func Flags(platforms []clusterdir.Platform) []Flag {
 		}
 	}
 	add([]clusterdir.Question{r.platformQuestion()})
-	add(r.commonQuestions())
+	add(r.commonQuestions(newPeopleReader(nil)))
 	add(bake.Questions())
 	for _, p := range platforms {
 		add(p.Questions(), p.Name())

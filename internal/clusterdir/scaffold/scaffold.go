@@ -51,47 +51,56 @@ type draft struct {
 	files    map[string][]byte
 }
 
-// Init writes a whole directory, or nothing. It replaces no file.
+// Init writes a whole directory, or nothing. It replaces no file. If it fails, it shows what a person has answered.
 func Init(ctx context.Context, r Request) (*Result, error) {
 	if err := checkTarget(r.Dir); err != nil {
 		return nil, err
 	}
-	platform, err := r.choosePlatform()
+	v := &interview{Request: r, answers: map[string]answer{}}
+	result, err := v.run(ctx)
+	if err != nil {
+		v.showAnswers()
+	}
+	return result, err
+}
+
+func (v *interview) run(ctx context.Context) (*Result, error) {
+	platform, err := v.choosePlatform()
 	if err != nil {
 		return nil, err
 	}
-	d := &draft{files: map[string][]byte{}}
-	if err := d.interview(r, platform); err != nil {
+	d := &draft{}
+	d.settings.Answers = map[string][]string{platformFlag: {platform.Name()}}
+	d.settings, err = v.settle([]clusterdir.Question{fromQuestion()}, d.settings, nil)
+	if err != nil {
 		return nil, err
 	}
-	d.people, err = readPeople(&d.settings, r.Identity)
-	if err != nil {
-		return nil, FlagError{err}
+	people := newPeopleReader(v.Identity)
+	questions := slices.Concat(v.commonQuestions(people), adoptionQuestions(), platform.Questions(), bake.Questions())
+	if from := d.settings.Answer(fromFlag); from != "" {
+		if err := d.readAdopted(from); err != nil {
+			return nil, fmt.Errorf("--%s: %w", fromFlag, err)
+		}
+		d.adjust(questions)
 	}
-	if err := d.compose(platform); err != nil {
-		return nil, FlagError{err}
+	_, err = v.settle(questions, d.settings, func(s clusterdir.Settings) error { return d.fill(s, platform, people) })
+	if err != nil {
+		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return d.save(r)
+	return d.save(v.Request)
 }
 
-func (d *draft) interview(r Request, platform clusterdir.Platform) (err error) {
-	d.settings.Answers = map[string][]string{platformFlag: {platform.Name()}}
-	d.settings, err = r.settle([]clusterdir.Question{fromQuestion()}, d.settings)
+// fill replaces whatever an earlier attempt has left in the draft.
+func (d *draft) fill(s clusterdir.Settings, platform clusterdir.Platform, people *peopleReader) (err error) {
+	*d = draft{settings: s, adopted: d.adopted, files: map[string][]byte{}}
+	d.people, err = people.readAll(&d.settings)
 	if err != nil {
 		return err
 	}
-	questions := slices.Concat(r.commonQuestions(), adoptionQuestions(), platform.Questions(), bake.Questions())
-	if from := d.settings.Answer(fromFlag); from != "" {
-		if err := d.readAdopted(from); err != nil {
-			return fmt.Errorf("--%s: %w", fromFlag, err)
-		}
-		d.adjust(questions)
-	}
-	d.settings, err = r.settle(questions, d.settings)
-	return err
+	return d.compose(platform)
 }
 
 // makeKeys also enters into the settings what the platform must know of them.
@@ -181,7 +190,7 @@ func (d *draft) result(dir clusterdir.Directory) *Result {
 		Cluster: s.Cluster, Hostname: s.Hostname, Platform: s.Answer(platformFlag), Nodes: s.Nodes,
 		Holders: s.Holders, Admins: namesOf(d.people.admins),
 		Editable: append(slices.Sorted(maps.Keys(d.platform.Files)), bake.TemplateFile),
-		Advice:   d.platform.Advice, Warnings: d.warnings(),
+		Advice:   d.platform.Advice, Warnings: slices.Concat(d.people.guesses, d.warnings()),
 	}
 	if d.adopted != nil {
 		r.Cluster = d.adopted.Config.ClusterName

@@ -262,15 +262,13 @@ func TestTerminalIsAskedForWhatIsMissing(t *testing.T) {
 func TestThresholdIsCheckedBeforeTheNextQuestion(t *testing.T) {
 	newUser(t)
 	flags := strings.Replace(onVM, "name:vault.example.net", "holder:a=KEY holder:b=KEY holder:c=KEY", 1)
-	terminal := &script{answers: map[string][]string{"DNS name": {"a.example.net", "a.example.net"}, "Number of key": {"4", "1", "3"}}}
+	terminal := &script{answers: map[string][]string{"DNS name": {"a.example.net"}, "Number of key": {"4", "1", "3"}}}
 	r := request(flags + "threshold:4")
 	r.Terminal = terminal
-	if _, err := Init(t.Context(), r); err == nil || strings.Contains(strings.Join(terminal.screen, "\n"), "Admins") {
-		t.Errorf("got %v after %q", err, terminal.screen)
-	}
-	delete(r.Flags, thresholdFlag)
-	if result, err := Init(t.Context(), r); err != nil || result.Holders.Threshold != 3 {
-		t.Errorf("got %+v and %v", result, err)
+	result, err := Init(t.Context(), r)
+	before, _, _ := strings.Cut(strings.Join(terminal.screen, "\n"), "Admins")
+	if err != nil || result.Holders.Threshold != 3 || !strings.Contains(before, "--threshold: the threshold 4") {
+		t.Errorf("got %+v and %v after %q", result, err, terminal.screen)
 	}
 }
 

@@ -2,6 +2,8 @@ package scaffold
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -28,36 +30,62 @@ func firstPrompt(q clusterdir.Question, proposed []string) string {
 	return question
 }
 
-// ask repeats a question until the answer is valid. A list has one value on each line, and ends with an empty line.
-func ask(t Terminal, q clusterdir.Question, earlier clusterdir.Settings, proposed []string) ([]string, error) {
+// ask repeats a question until the answer is valid. A list ends with an empty line. If the input ends, the answer contains
+// the values so far.
+func ask(t Terminal, q clusterdir.Question, earlier clusterdir.Settings, proposed []string) (answer, error) {
 	prompt := firstPrompt(q, proposed)
-	var values []string
+	a := answer{isTyped: true, isSecret: q.Secret}
 	for {
 		line, err := t.Ask(prompt+":", q.Secret)
 		if err != nil {
-			return nil, fmt.Errorf("--%s got no answer, so nothing was written: %w", q.Flag, err)
+			return a, fmt.Errorf("--%s got no answer, so nothing was written: %w", q.Flag, err)
 		}
 		if !q.Secret {
-			line = expandHome(strings.TrimSpace(line))
+			line = unquote(trim(line))
 		}
-		if line == "" && len(values) > 0 {
-			return values, nil
+		if line == "" && len(a.values) > 0 {
+			return a, nil
 		}
 		if line == "" && (q.Optional || len(proposed) > 0) {
-			return proposed, nil
+			a.values = proposed
+			a.isProposal = true
+			return a, nil
 		}
-		err = check(q, line)
-		if err == nil && q.Fits != nil {
-			err = q.Fits(earlier, line)
+		values, err := readLine(q, line)
+		values = slices.Concat(a.values, values)
+		if err == nil {
+			err = fits(q, earlier, values)
 		}
 		if err != nil {
 			t.Say("  " + err.Error())
 			continue
 		}
-		values = append(values, line)
-		if !q.Repeated {
-			return values, nil
+		a.values = values
+		isEnough := q.Enough != nil && q.Enough(earlier, values)
+		if !q.Repeated || isEnough {
+			return a, nil
 		}
 		prompt = "  Another one [Enter for no more]"
 	}
 }
+
+// readLine takes one value, or a list like that of a proposal.
+func readLine(q clusterdir.Question, line string) ([]string, error) {
+	value := line
+	if !q.Secret {
+		value = clean(q, line)
+	}
+	err := check(q, value)
+	if err == nil {
+		return []string{value}, nil
+	}
+	if values := splitList(q, line); values != nil {
+		return values, nil
+	}
+	return nil, err
+}
+
+// quoted matches "VALUE" and NAME="VALUE", as file managers and the habits of a shell produce them.
+var quoted = regexp.MustCompile(`^([^="']+=)?(?:"([^"]*)"|'([^']*)')$`)
+
+func unquote(line string) string { return quoted.ReplaceAllString(line, "$1$2$3") }

@@ -73,9 +73,10 @@ func (kept Promises) broken(now Promises) []string {
 }
 
 // keeps reports whether who relies on a meaning can live with another one: an argument may come to a command that can be left out, what
-// had to be given need not be given any more, and what was in some documents may be in all.
+// had to be given need not be given any more, what was in some documents may be in all, and a flag may become repeatable.
 func keeps(was, is string) bool {
-	return is == was || strings.HasPrefix(is, was+" [") || Required+is == was || is+mayBeMissing == was
+	becameRepeatable := was == `string, default ""` && is == `stringArray, default ""`
+	return is == was || becameRepeatable || strings.HasPrefix(is, was+" [") || Required+is == was || is+mayBeMissing == was
 }
 
 // has reports whether something was promised about a name or below it.

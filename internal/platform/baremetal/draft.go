@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
-	"github.com/strongroom/strongroom/internal/operate/redfish"
 )
 
 const (
@@ -44,24 +41,27 @@ func (Platform) Recognizes(dir clusterdir.Directory) bool {
 // Questions implements [clusterdir.Platform].
 func (Platform) Questions() []clusterdir.Question {
 	return append(machines.Questions(),
-		clusterdir.Question{Flag: installHostFlag, Check: machines.CheckHost, Default: machines.OwnAddress,
-			Usage:  "`HOST` at which the machines reach the computer that installs them",
-			Prompt: "Name or address at which the machines reach this computer"},
-		clusterdir.Question{Flag: diskFlag, Check: checkDisk, Default: func(clusterdir.Settings) []string { return []string{"size:16GiB-64TiB"} },
-			Usage:  "`SELECTOR` that matches exactly one disk of each machine, as size:900GB-1TB or id:NAME",
-			Prompt: "Disk to install to, which must be the only one that matches"},
+		clusterdir.Question{Flag: installHostFlag, Clean: machines.CleanHost, Check: machines.CheckHost, Fits: machines.CheckNotANode,
+			Default: machines.OwnAddress,
+			Usage:   "`HOST` at which the machines reach the computer that installs them",
+			Prompt:  "Name or address at which the machines reach this computer"},
+		clusterdir.Question{Flag: diskFlag, Clean: cleanDisk, Check: checkDisk,
+			Default: func(clusterdir.Settings) []string { return []string{"size:16GiB-64TiB"} },
+			Usage:   "`SELECTOR` that matches exactly one disk of each machine, as size:900GB-1TB or id:NAME",
+			Prompt:  "Disk to install to, which must be the only one that matches"},
 		clusterdir.Question{Flag: usernameFlag,
 			Usage:  "log in to the BMCs as `NAME`",
 			Prompt: "User name for the BMCs"},
 		clusterdir.Question{Flag: passwordFlag, Secret: true,
 			Usage:  "`FILE` with the password for the BMCs",
 			Prompt: "Password for the BMCs"},
-		clusterdir.Question{Flag: machineFlag, Optional: true, Repeated: true, Check: checkMachine,
+		clusterdir.Question{Flag: machineFlag, Optional: true, Repeated: true, Check: checkMachine, Fits: fitsOtherMachines,
 			Usage:  "a `MACHINE` as MAC@BMC, or as MAC@BMC=FINGERPRINT if its BMC has a self-signed certificate",
 			Prompt: "Machines as MAC@BMC (none: you fill them in later)"},
-		clusterdir.Question{Flag: unsealFlag, Check: checkSelfUnseal, Default: func(clusterdir.Settings) []string { return []string{"none"} },
-			Usage:  "`METHOD` by which nodes unseal themselves: none, which is the default, or tpm (experimental). " + unsealPrice,
-			Prompt: unsealPrice + "\nUnsealing without the key holders (none, or the experimental tpm)"},
+		clusterdir.Question{Flag: unsealFlag, Clean: strings.ToLower, Check: checkSelfUnseal,
+			Default: func(clusterdir.Settings) []string { return []string{"none"} },
+			Usage:   "`METHOD` by which nodes unseal themselves: none, which is the default, or tpm (experimental). " + unsealPrice,
+			Prompt:  unsealPrice + "\nUnsealing without the key holders (none, or the experimental tpm)"},
 	)
 }
 
@@ -75,31 +75,17 @@ func checkSelfUnseal(value string) error {
 	return nil
 }
 
+// cleanDisk turns the path of a disk into its selector.
+func cleanDisk(value string) string {
+	if id, isPath := strings.CutPrefix(strings.TrimPrefix(value, "id:"), "/dev/disk/by-id/"); isPath {
+		return "id:" + id
+	}
+	return value
+}
+
 func checkDisk(value string) error {
 	_, err := datadisk.ParseSelector(value)
 	return err
-}
-
-type hardware struct{ MAC, BMC, Fingerprint string }
-
-func checkMachine(value string) error {
-	_, err := parseMachine(value)
-	return err
-}
-
-func parseMachine(value string) (hardware, error) {
-	port, bmc, _ := strings.Cut(value, "@")
-	mac, err := net.ParseMAC(port)
-	if err != nil || len(mac) != 6 || bmc == "" {
-		// The value is not repeated, because it may be a URL with a password.
-		return hardware{}, hints.With(errors.New("this is not a MAC address and a BMC"), "write 3c:ec:ef:00:00:01@bmc-1.example.net")
-	}
-	bmc, fingerprint, pinned := strings.Cut(bmc, "=")
-	address, err := redfish.ParseAddress(bmc)
-	if err == nil && pinned {
-		err = redfish.CheckFingerprint(fingerprint)
-	}
-	return hardware{mac.String(), address, fingerprint}, err
 }
 
 const topTemplate = `# The installer writes only to an empty disk, and only if no other disk matches. A machine block can set its own.
@@ -159,17 +145,11 @@ func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 
 func draftHardware(s clusterdir.Settings) ([]machines.Hardware, error) {
 	given := s.Answers[machineFlag]
-	if len(given) > s.Nodes {
-		return nil, hints.With(fmt.Errorf("--%s names %d machines for %d nodes", machineFlag, len(given), s.Nodes), "correct it, or --nodes")
-	}
 	var all []machines.Hardware
 	for i := range s.Nodes {
 		h := hardware{MAC: machines.Placeholder, BMC: machines.Placeholder}
 		if i < len(given) {
 			h, _ = parseMachine(given[i]) // The question has checked it.
-			if slices.ContainsFunc(all, func(other machines.Hardware) bool { return other.MAC == h.MAC }) {
-				return nil, fmt.Errorf("--%s names %s twice", machineFlag, h.MAC)
-			}
 		}
 		bmc, err := clusterdir.RenderHCL(bmcTemplate, h)
 		if err != nil {
