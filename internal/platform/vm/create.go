@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node"
@@ -174,9 +175,16 @@ func (p *driver) create(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	tasks, err := p.hypervisor.Create(ctx, p.run, p.known[m.Address].Machine, volume)
+	machine := p.known[m.Address].Machine
+	machine.NeedsMAC = findsPortByMAC(m)
+	tasks, err := p.hypervisor.Create(ctx, p.run, machine, volume)
 	p.tasks = append(p.tasks, tasks...)
 	return err
+}
+
+func findsPortByMAC(m inventory.Machine) bool {
+	matches := func(link netconf.Interface) bool { return link.Match.MACAddress == m.MAC }
+	return m.Config.Network != nil && slices.ContainsFunc(m.Config.Network.Interfaces(), matches)
 }
 
 // TicketFiles matches the tickets of the machines that have not started yet.

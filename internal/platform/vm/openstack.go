@@ -4,24 +4,55 @@ var openstack = product{
 	name:       "openstack",
 	format:     "qcow2",
 	macPrefix:  "fa:16:3e",
+	assignsMAC: true,
 	enrolment:  noEnrolment,
 	seedAsText: true,
 	limits: `# OpenStack cannot enrol a project's own keys for Secure Boot. The image therefore uses neither Secure Boot nor encrypted
-# partitions, which depend on it. Choose an encrypted type of volume instead.`,
+# partitions, which depend on it. Choose an encrypted type of volume instead.
+# Neutron chooses the MAC addresses. The mac of a machine counts only if its network block has an interface.`,
 	where:   "on a computer where openstack is logged in to the project",
 	console: "shown by openstack console log show %s",
 
 	create: `: "${NETWORK:?name the network}" "${FLAVOR:?name a flavor with 2 processors and 8 GiB}" "${DISK_GIB:=64}"
 : "${SECURITY_GROUP:?name a group that admits the TCP ports 8200, 8201, 9810 and 9811}"
 
-# This fails if the machine exists, because its addresses are taken.
-port=$(openstack port create --network "$NETWORK" --security-group "$SECURITY_GROUP" \
-  --mac-address "$mac" --fixed-ip "ip-address=$address" -f value -c id "$name")
-image=$(openstack image create --private --disk-format qcow2 --container-format bare --file disk.qcow2 \
-  --property hw_firmware_type=uefi --property hw_machine_type=q35 \
-  --property hw_cdrom_bus=scsi --property hw_scsi_model=virtio-scsi \
-  --property hw_watchdog_action=reset -f value -c id "$name")
-volume=$(openstack volume create --image "$image" --size "$DISK_GIB" ${VOLUME_TYPE:+--type "$VOLUME_TYPE"} -f value -c id "$name")
+server=$(openstack server list --name "^$name\$" -f value -c ID)
+if [ -n "$server" ]; then
+  echo "$name exists already. If it has failed to start, delete the server and run this script again."
+  exit
+fi
+
+# By default, only the owner of a network may choose the addresses of a port. A port that has the address is used as it is.
+port=$(openstack port list --network "$NETWORK" --fixed-ip "ip-address=$address" -f value -c ID)
+if [ -z "$port" ] && ! port=$(openstack port create --network "$NETWORK" --security-group "$SECURITY_GROUP" \
+  ${mac:+--mac-address "$mac"} --fixed-ip "ip-address=$address" -f value -c id "$name"); then
+  echo "If the policy forbids that, have the network's owner make this port for your project. Or make one with" >&2
+  echo "  openstack port create --network '$NETWORK' --security-group '$SECURITY_GROUP' ${name%-*}" >&2
+  echo "and write its address${mac:+ and its MAC address} into the machine's block in openstack.hcl. Then run imagebuild up again." >&2
+  exit 1
+fi
+user=$(openstack port show -f value -c device_id "$port")
+if [ -n "$user" ]; then
+  echo "The address $address belongs to $user already." >&2
+  exit 1
+fi
+assigned=$(openstack port show -f value -c mac_address "$port")
+if [ -n "$mac" ] && [ "$assigned" != "$mac" ]; then
+  echo "The port has the MAC address $assigned. Write that into the machine's block in openstack.hcl," >&2
+  echo "and run imagebuild up again with --replace-machine for it." >&2
+  exit 1
+fi
+
+volume=$(openstack volume list --name "$name" -f value -c ID)
+if [ -z "$volume" ]; then
+  unfinished=$(openstack image list --private --name "$name" -f value -c ID)
+  [ -z "$unfinished" ] || openstack image delete "$unfinished"
+  image=$(openstack image create --private --disk-format qcow2 --container-format bare --file disk.qcow2 \
+    --property hw_firmware_type=uefi --property hw_machine_type=q35 \
+    --property hw_cdrom_bus=scsi --property hw_scsi_model=virtio-scsi \
+    --property hw_watchdog_action=reset -f value -c id "$name")
+  volume=$(openstack volume create --image "$image" --size "$DISK_GIB" ${VOLUME_TYPE:+--type "$VOLUME_TYPE"} -f value -c id "$name")
+fi
 while openstack volume show -f value -c status "$volume" | grep -qx -e creating -e downloading; do
   sleep 5
 done
@@ -30,9 +61,21 @@ openstack server create --flavor "$FLAVOR" --port "$port" --volume "$volume" \
 `,
 
 	destroy: `
-openstack server delete --wait "$name"
-openstack port delete "$name"
-openstack volume delete "$name"
-openstack image delete "$name"
+server=$(openstack server list --name "^$name\$" -f value -c ID)
+if [ -n "$server" ]; then
+  openstack server delete --wait "$server"
+else
+  echo "This project has no server $name."
+fi
+# A port stays if it has another name, or if the machine's successor uses it.
+port=$(openstack port list --name "$name" -f value -c ID)
+if [ -n "$port" ]; then
+  user=$(openstack port show -f value -c device_id "$port")
+  [ -n "$user" ] || openstack port delete "$port"
+fi
+volume=$(openstack volume list --name "$name" -f value -c ID)
+[ -z "$volume" ] || openstack volume delete "$volume"
+image=$(openstack image list --private --name "$name" -f value -c ID)
+[ -z "$image" ] || openstack image delete "$image"
 `,
 }

@@ -28,7 +28,9 @@ type product struct {
 	format string // of the disk
 	// macPrefix is the first half of the MAC addresses. vSphere requires that the next byte is at most 3f.
 	macPrefix string
-	enrolment enrolment
+	// assignsMAC means that the hypervisor chooses the MAC address unless the node needs ours, and that it has a DHCP server.
+	assignsMAC bool
+	enrolment  enrolment
 	// seedAsText means that the seed is passed as user data, and not as a CD.
 	seedAsText bool
 	// limits are comments for the inventory.
@@ -85,7 +87,7 @@ func (Platform) Recognizes(dir clusterdir.Directory) bool { return len(productsI
 
 // Questions implements [clusterdir.Platform].
 func (Platform) Questions() []clusterdir.Question {
-	which := clusterdir.Question{Flag: hypervisorFlag,
+	which := clusterdir.Question{Flag: hypervisorFlag, Clean: strings.ToLower,
 		Usage:  "`NAME` of the hypervisor: " + productNames(),
 		Prompt: "Hypervisor (" + productNames() + ")",
 		Check: func(name string) error {
@@ -110,13 +112,19 @@ func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 		Platform: "vm", Formats: []string{"raw", p.format}, SecureBoot: enrols, EncryptedData: enrols, TwoSlots: true, SignedSeeds: true,
 		Parameters: map[string]string{"seed_wait": "20"}, // A CD appears later than a disk.
 	}}
+	layout.HasDHCP = p.assignsMAC
 	var random [2]byte
 	rand.Read(random[:])
 	for i := range s.Nodes {
 		mac := fmt.Sprintf("%s:%02x:%02x:%02x", p.macPrefix, random[0]&0x3f, random[1], i+1)
 		layout.Hardware = append(layout.Hardware, machines.Hardware{MAC: mac})
 	}
-	return machines.Draft(s, layout)
+	draft, err := machines.Draft(s, layout)
+	if p.assignsMAC && s.Answer(machines.GatewayFlag) != "" {
+		draft.Advice = append(draft.Advice, "With a gateway, each node needs the mac of its block in "+p.inventoryFile()+
+			", which only the network's owner may choose. Otherwise, make the ports first, and write their MAC addresses there.")
+	}
+	return draft, err
 }
 
 // Open implements [clusterdir.Platform].

@@ -21,6 +21,8 @@ type Machine struct {
 	MAC     string `json:"mac"`
 	Address string `json:"address"`
 	NodeID  string `json:"node_id,omitempty"`
+	// NeedsMAC means that node.hcl finds a port by MAC. It is set only for [Hypervisor.Create].
+	NeedsMAC bool `json:"-"`
 }
 
 // Hypervisor runs machines. Each method may be repeated, and returns as tasks what it leaves to a person.

@@ -54,12 +54,19 @@ func (s scripts) Create(_ context.Context, r *clusterdir.Run, m Machine, volume 
 	if err := errors.Join(s.writeDisk(), s.writeEnrolment()); err != nil {
 		return nil, err
 	}
+	if s.assignsMAC && !m.NeedsMAC {
+		m.MAC = ""
+	}
 	return s.hand(r, "Create the machine of "+m.Name, createFile(m), m, s.create)
 }
 
 func (s scripts) Destroy(_ context.Context, r *clusterdir.Run, m Machine) ([]clusterdir.Task, error) {
 	if m.Label == "" {
-		text := fmt.Sprintf("Destroy the earlier machine of %s with its disks, if it exists. Its MAC address is %s.", m.Name, m.MAC)
+		mark := "MAC address is " + m.MAC
+		if s.assignsMAC {
+			mark = "address is " + m.Address
+		}
+		text := fmt.Sprintf("Destroy the earlier machine of %s with its disks, if it exists. Its %s.", m.Name, mark)
 		return []clusterdir.Task{{Text: text}}, nil
 	}
 	return s.hand(r, "Destroy the earlier machine of "+m.Name, "destroy-"+m.Label+".sh", m, s.destroy)

@@ -12,6 +12,20 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
+// runScript finds the programs in testdata first.
+func runScript(script string, variables ...string) (string, error) {
+	command := exec.Command("sh", script)
+	command.Env = append(variables, "PATH="+must.Get(filepath.Abs("testdata"))+":"+os.Getenv("PATH"))
+	output, err := command.CombinedOutput()
+	return string(output), err
+}
+
+// destroyScript leaves the files for the machine's creation in place.
+func (m *model) destroyScript(machine Machine) string {
+	tasks := must.Get(scripts{m.product, m.dir}.Destroy(m.t.Context(), &clusterdir.Run{Output: &m.printed}, machine))
+	return m.scriptsOf(&clusterdir.Pending{Tasks: tasks})[0]
+}
+
 func TestScriptsPassShellcheckAndUseTheirFiles(t *testing.T) {
 	for _, p := range products {
 		t.Run(p.name, func(t *testing.T) {
@@ -25,8 +39,8 @@ func TestScriptsPassShellcheckAndUseTheirFiles(t *testing.T) {
 			}
 			script := string(must.Get(os.ReadFile(paths[1])))
 			machine := must.Get(Recorded(m.dir.Path(recordsFile)))[0]
-			if !strings.Contains(m.printed.String(), script) || !strings.Contains(script, machine.MAC) {
-				t.Errorf("the script was not shown, or lacks the MAC address:\n%s", script)
+			if !strings.Contains(m.printed.String(), script) || strings.Contains(script, machine.MAC) == p.assignsMAC {
+				t.Errorf("the script was not shown, or is wrong about the MAC address:\n%s", script)
 			}
 			for _, file := range must.Get(os.ReadDir(m.dir.Path(scriptsDir))) {
 				name := strings.Replace(file.Name(), machine.Label, "$name", 1)
@@ -49,12 +63,7 @@ func TestVirtInstallMakesAProtectedMachineOnlyOnce(t *testing.T) {
 	must.NoError(t, exec.Command("qemu-img", "create", "-f", "qcow2", m.dir.Path(clusterdir.ImageDir+"/disk.qcow2"), "1M").Run())
 	script := m.scriptsOf(m.up(clusterdir.Options{}))[0]
 	host := t.TempDir()
-	run := func() (string, error) {
-		command := exec.Command("sh", script)
-		command.Env = []string{"PATH=" + must.Get(filepath.Abs("testdata")) + ":" + os.Getenv("PATH"), "IMAGES=" + host, "HOME=" + host}
-		output, err := command.CombinedOutput()
-		return string(output), err
-	}
+	run := func() (string, error) { return runScript(script, "IMAGES="+host, "HOME="+host) }
 	domain, err := run()
 	machine := must.Get(Recorded(m.dir.Path(recordsFile)))[0]
 	files := filepath.Join(host, machine.Label)
