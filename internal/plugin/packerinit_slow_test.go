@@ -84,7 +84,7 @@ func forge(t *testing.T, repository, tag, assets string) (environment []string) 
 func TestPackerInit(t *testing.T) {
 	w := plugintest.New(t)
 	dist := makeRelease(t)
-	want := "hostcheck-9.8.7-1.aarch64.rpm hostcheck-9.8.7-1.x86_64.rpm hostcheck_9.8.7_amd64.deb hostcheck_9.8.7_arm64.deb packer-plugin-strongroom_v9.8.7_SHA256SUMS packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64.zip strongroom_9.8.7_linux_amd64.tar.gz"
+	want := "hostcheck-9.8.7-1.aarch64.rpm hostcheck-9.8.7-1.x86_64.rpm hostcheck_9.8.7_amd64.deb hostcheck_9.8.7_arm64.deb imagebuild_9.8.7_linux_amd64.zip packer-plugin-strongroom_v9.8.7_SHA256SUMS packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64.zip strongroom_9.8.7_linux_amd64.tar.gz"
 	if got := plugintest.Entries(t, dist); got != want {
 		t.Errorf("the release has %q, want %q", got, want)
 	}

@@ -51,15 +51,16 @@ func checkRelease(t *testing.T, selection string, platforms ...string) {
 	shell("cd '" + dist + "' && gpgv --keyring '" + dir + "/key.gpg' " + sums + ".sig " + sums + " && sha256sum --strict -c " + sums)
 	listed := plugintest.ReadFile(t, filepath.Join(dist, sums))
 	for _, platform := range platforms {
-		name := "packer-plugin-strongroom_v9.8.7_x5.0_" + platform
-		program := name
-		if strings.HasPrefix(platform, "windows") {
-			program += ".exe"
-		}
-		if !strings.Contains(listed, "  "+name+".zip\n") {
-			t.Errorf("%s has no %s.zip:\n%s", sums, name, listed)
-		} else if names := shell("unzip -Z1 '" + dist + "/" + name + ".zip'"); !slices.Contains(strings.Fields(names), program) {
-			t.Errorf("%s.zip has no %s, for which packer init looks: %s", name, program, names)
+		plugin := "packer-plugin-strongroom_v9.8.7_x5.0_" + platform
+		for name, program := range map[string]string{plugin: plugin, "imagebuild_9.8.7_" + platform: "imagebuild"} {
+			if strings.HasPrefix(platform, "windows") {
+				program += ".exe"
+			}
+			if !strings.Contains(listed, "  "+name+".zip\n") {
+				t.Errorf("%s has no %s.zip:\n%s", sums, name, listed)
+			} else if names := shell("unzip -Z1 '" + dist + "/" + name + ".zip'"); !slices.Contains(strings.Fields(names), program) {
+				t.Errorf("%s.zip has no %s: %s", name, program, names)
+			}
 		}
 	}
 	if again := makeRelease(t, selection); plugintest.Digest(t, filepath.Join(dist, sums)) != plugintest.Digest(t, filepath.Join(again, sums)) {
