@@ -1,4 +1,5 @@
 # Runs every suite of `make test-slow` once a week, each on a machine of its own. tools/slow-suites defines the suites.
+# It also runs the container lab with the newest releases of both servers.
 name: slow
 
 on:
@@ -71,4 +72,44 @@ jobs:
           path: |
             .build/slow
             .build/test.json
+          include-hidden-files: true
+
+  # init selects the newest release of the server, while the other jobs test pinned ones.
+  newest:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - server: vault
+            variable: VAULT_BINARY
+          - server: openbao
+            variable: OPENBAO_BINARY
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    env:
+      SERVER: ${{ matrix.server }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - name: Download the newest release
+        run: |
+          program=$(go run ./tools/newestserver "$SERVER" "$RUNNER_TEMP/releases")
+          echo "$VARIABLE=$program" >>"$GITHUB_ENV"
+        env:
+          VARIABLE: ${{ matrix.variable }}
+      - run: make test-slow AREA=containers
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: newest-${{ matrix.server }}
+          path: .build/slow
           include-hidden-files: true

@@ -44,6 +44,7 @@ func (b *baker) relock(ctx context.Context) error {
 	if !b.run.Options.Update { // An update has warned already.
 		b.warnIfUnsupported(pinned, "")
 	}
+	b.warnIfUntested(pinned)
 	next, err := b.packages(ctx)
 	if err != nil {
 		return err

@@ -38,6 +38,8 @@ type baker struct {
 	fixes  fixes
 	// moved are the places of the programs that this computer lacks at the template's paths, by those paths.
 	moved map[string]string
+	// untested is the release of the server about which this bake has warned.
+	untested string
 }
 
 // Plan compares the directory with the record and the nodes, and sets the run's image. It changes nothing in the
@@ -112,6 +114,7 @@ func (b *baker) checkNew(ctx context.Context) error {
 	if err := b.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
 		return err
 	}
+	b.warnIfUntested(cmp.Or(b.fixes.server, b.server.pinned))
 	return errors.Join(b.check(ctx), b.checkNotOlder(ctx), b.checkSeal(ctx))
 }
 

@@ -311,6 +311,24 @@ func TestBakeWarnsAboutAServerWithoutFixes(t *testing.T) {
 	wantText(t, b.said.String(), "2.0.4 gets no fixes")
 }
 
+func TestUntestedServerIsNamedOnce(t *testing.T) {
+	b := newBench(t)
+	b.up()
+	wantText(t, b.said.String(), "Vault 2.0.4 has not been tested")
+
+	const warning = "has not been tested"
+	for version, warnings := range map[string]int{"2.98.1": 1, "2.0.1": 0} {
+		b := newBench(t)
+		b.vendor.Publish(t, "", "vault", version, program(t, version))
+		b.edit(`"~> 2.0"`, fmt.Sprintf("%q", version))
+		step := b.plan().Steps[0]
+		must.NoError(t, step.Check(t.Context()))
+		wantEqual(t, "the number of warnings before the question", strings.Count(b.said.String(), warning), warnings)
+		must.NoError(t, step.Do(t.Context()))
+		wantEqual(t, "the number of warnings", strings.Count(b.said.String(), warning), warnings)
+	}
+}
+
 func TestCloudImageMustContainTheSeal(t *testing.T) {
 	b := newBench(t)
 	b.write(TemplateFile, string(must.Get(Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "cloud"}))[TemplateFile]))

@@ -10,12 +10,14 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/download"
+	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
 // Server returns the absolute path of the template's server on this computer, after it has verified the program.
@@ -64,6 +66,18 @@ func (c *recipe) fetchServer(ctx context.Context, r *clusterdir.Run, pinned, arc
 		return image.Binary{}, "", c.explainDownload(err)
 	}
 	return image.Binary{Source: found.Path, Path: c.server.product.Binary, SHA256: found.SHA256}, found.Version, nil
+}
+
+// warnIfUntested says nothing about a constraint, which has selected no release yet, or about the digest of a local program.
+func (b *baker) warnIfUntested(pin string) {
+	product := b.server.product
+	version := strings.TrimPrefix(pin, "v")
+	if !download.IsExact(version) || release.IsTested(product.ID, version) || version == b.untested {
+		return
+	}
+	b.untested = version
+	b.run.Say(fmt.Sprintf("warning: %s %s has not been tested with this release of Strongroom, unlike %s. "+
+		"Before production, try it in a lab: docs/start/lab.md", product.Name, version, strings.Join(release.Tested[product.ID], ", ")))
 }
 
 // explainDownload replaces the hints, which are written for Packer's data source.
