@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -80,13 +79,13 @@ func (b *baker) warnIfUntested(pin string) {
 		"Before production, try it in a lab: docs/start/lab.md", product.Name, version, strings.Join(release.Tested[product.ID], ", ")))
 }
 
-// explainDownload replaces the hints, which are written for Packer's data source.
+// explainDownload keeps the advice for a failed transfer. It replaces the other hints, which are written for Packer's data source.
 func (c *recipe) explainDownload(err error) error {
 	file := c.server.pin.NameRange.Filename
-	hint := "check the version in " + file + ", or set a mirror there; a mirror without index.json needs an exact version"
-	if _, hasNoConnection := errors.AsType[*net.OpError](err); hasNoConnection {
-		hint = "check this computer's network and HTTPS_PROXY, or set a mirror in " + file
+	if errors.As(err, new(download.TransferError)) {
+		return hints.With(fmt.Errorf("get the server: %w", err), "the version and any mirror are set in "+file)
 	}
+	hint := "check the version in " + file + ", or set a mirror there; a mirror without index.json needs an exact version"
 	problem, _ := hints.Split(err.Error())
 	return hints.With(errors.New("get the server: "+problem), hint)
 }

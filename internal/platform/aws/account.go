@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
@@ -16,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
@@ -40,7 +42,8 @@ func (c *client) Zones() int { return len(c.subnets) }
 
 func (c *client) Login(ctx context.Context) (err error) {
 	const hint = `set AWS_PROFILE, or run "aws sso login"`
-	c.config, err = config.LoadDefaultConfig(ctx, config.WithRegion(c.region))
+	sender := awshttp.NewBuildableClient().WithTransportOptions(proxy.UseEnvironment)
+	c.config, err = config.LoadDefaultConfig(ctx, config.WithHTTPClient(sender), config.WithRegion(c.region))
 	if err != nil {
 		return hints.With(err, hint)
 	}

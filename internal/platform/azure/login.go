@@ -24,7 +24,9 @@ const (
 )
 
 func (c *client) Login(ctx context.Context) (err error) {
-	c.credential, err = azidentity.NewDefaultAzureCredential(nil)
+	var options azidentity.DefaultAzureCredentialOptions
+	options.Transport = http.DefaultClient // Its errors name the proxy.
+	c.credential, err = azidentity.NewDefaultAzureCredential(&options)
 	if err == nil {
 		err = c.readGroup(ctx)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
@@ -65,7 +66,8 @@ func harmless(r *http.Request, body []byte) bool {
 func (c *checker) login(ctx context.Context) error {
 	var err error
 	c.baseEndpoint, err = account.Summary(c.s, "login", func() (string, error) {
-		loaded, err := config.LoadDefaultConfig(ctx, config.WithRegion(c.Region))
+		sender := awshttp.NewBuildableClient().WithTransportOptions(proxy.UseEnvironment)
+		loaded, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(sender), config.WithRegion(c.Region))
 		if err != nil {
 			return "", err
 		}

@@ -120,6 +120,7 @@ type Clients struct {
 // Connect uses DefaultAzureCredential.
 func Connect(subscription, location string) (Clients, error) {
 	options := policy.ClientOptions{Cloud: cloudOf(location), Retry: policy.RetryOptions{MaxRetries: 11, MaxRetryDelay: 20 * time.Second}}
+	options.Transport = http.DefaultClient // Its errors name the proxy.
 	credential, err := azidentity.NewDefaultAzureCredential(&azidentity.DefaultAzureCredentialOptions{ClientOptions: options})
 	if err != nil {
 		return Clients{}, fmt.Errorf("cannot find credentials of Azure: %w", err)

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-retryablehttp"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/platform/preflight"
@@ -48,6 +49,7 @@ type Session struct {
 
 func newSession(c Cloud, scope Scope, recording *preflight.Recording) *Session {
 	client := retryablehttp.NewClient()
+	proxy.UseEnvironment(client.HTTPClient.Transport.(*http.Transport))
 	client.Logger = nil
 	client.RetryMax = 3
 	client.RetryWaitMin = 200 * time.Millisecond
