@@ -72,7 +72,8 @@ func checkPort(m inventory.Machine) error {
 // Warnings names the lists of node.hcl that do not admit this computer. They may be right all the same, behind a router
 // that translates addresses.
 func (s *Inventory) Warnings(v clusterdir.View) []string {
-	if v.Serves() {
+	proxy, _ := s.dir.Proxy() // The connection to the nodes has reported an invalid one.
+	if v.Serves() || proxy != "" {
 		return nil
 	}
 	m := s.Written.Machines[0]

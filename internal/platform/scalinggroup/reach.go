@@ -51,6 +51,9 @@ func (p *driver) checkNetworks(ctx context.Context) error {
 	if slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers) {
 		return nil // That proves the route.
 	}
+	if proxy, err := p.dir.Proxy(); err != nil || proxy != "" {
+		return err // Only the proxy needs a route.
+	}
 	return p.checkRoutes(subnets)
 }
 
