@@ -97,14 +97,14 @@ func (c Cloud) checkSettings(s clusterdir.Settings) error {
 			"leave --from out, or follow docs/guides/move.md")
 	}
 	if err := checkSize(s.Nodes); err != nil {
-		return fmt.Errorf("--nodes: %w", err)
+		return clusterdir.AnswerError{Flag: "nodes", Err: err}
 	}
 	if err := c.CheckCluster(s.Cluster); err != nil {
 		return hints.With(fmt.Errorf("the cluster's name %w", err), "choose another name with --cluster; the default is the directory's name")
 	}
 	for _, name := range s.Holders.Names() {
 		if err := c.CheckHolder(name); err != nil {
-			return fmt.Errorf("--holder: the name %w", err)
+			return clusterdir.AnswerError{Flag: "holder", Err: fmt.Errorf("the name %w", err)}
 		}
 	}
 	return nil

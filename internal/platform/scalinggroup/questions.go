@@ -91,7 +91,7 @@ func readAnswers(questions []Question, s clusterdir.Settings) (clusterdir.Settin
 	for _, q := range questions {
 		values, err := q.read(s, given[q.Flag]...)
 		if err != nil {
-			return s, fmt.Errorf("--%s: %w", q.Flag, err)
+			return s, clusterdir.AnswerError{Flag: q.Flag, Err: err}
 		}
 		s.Answers[q.Flag] = values
 	}
