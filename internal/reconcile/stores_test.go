@@ -71,12 +71,12 @@ func approveWithStore(t *testing.T, situation, sink string, change func(*up)) st
 	for event := range strings.FieldsSeq(situation) {
 		events[event](u, &f)
 	}
-	change(u)
 	var result string
 	u.Confirm = func(p commandline.Plan) error {
 		result = "asked: " + strings.Join(p.Warnings, " ")
 		return nil
 	}
+	change(u)
 	if err := u.approve(t.Context(), u.plan(f)); err != nil {
 		return "refused: " + err.Error()
 	}
@@ -100,6 +100,23 @@ func TestFirstStartIsRefusedWithTheReasonOfTheStore(t *testing.T) {
 	}
 	if got := approveWithStore(t, "new grow", trustedSink(working), func(*up) {}); got != "asked: " {
 		t.Errorf("with a store that works: %s", got)
+	}
+}
+
+func TestDryRunShowsThePlanThatCannotBeCarriedOut(t *testing.T) {
+	sink := trustedSink(refusingStore(t, "GET", 404, "NoSuchBucket"))
+	for _, dryRun := range []bool{false, true} {
+		shown := false
+		got := approveWithStore(t, "new grow", sink, func(u *up) {
+			u.DryRun = dryRun
+			u.Confirm = func(commandline.Plan) error {
+				shown = true
+				return commandline.ErrPreviewed
+			}
+		})
+		if !strings.Contains(got, "NoSuchBucket") || shown != dryRun {
+			t.Errorf("dry run %v: plan shown %v, and %s", dryRun, shown, got)
+		}
 	}
 }
 

@@ -163,6 +163,9 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 		}
 	}
 	if err := errors.Join(problems...); err != nil {
+		if u.DryRun {
+			_ = u.Confirm(p.shown()) // It only prints the plan.
+		}
 		return fmt.Errorf("the plan cannot be carried out, so it was not begun:\n%w", err)
 	}
 	if len(u.done) > 0 && p.privilege() == readOnly {
