@@ -64,12 +64,9 @@ func remembered(r *clusterdir.Run, failure error) (clusterdir.Location, error) {
 		return location, failure
 	}
 	defer session.Close()
-	nodes, err := session.Nodes()
-	if err != nil || len(nodes) == 0 {
+	location.Nodes = session.Addresses()
+	if len(location.Nodes) == 0 {
 		return location, failure
-	}
-	for _, n := range nodes {
-		location.Nodes = append(location.Nodes, n.Address)
 	}
 	reason, _ := hints.Split(failure.Error())
 	r.Say("warning: using the addresses in your context: " + reason)

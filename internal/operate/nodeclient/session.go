@@ -92,6 +92,15 @@ func (s *Session) Nodes(given ...string) ([]*Node, error) {
 	return out, nil
 }
 
+// Addresses returns those of all nodes in the context.
+func (s *Session) Addresses() []string {
+	var addresses []string
+	for _, e := range s.entries() {
+		addresses = append(addresses, e.Address)
+	}
+	return addresses
+}
+
 // Knows reports whether the context contains the address of a node with this id.
 func (s *Session) Knows(nodeID string) bool {
 	return slices.ContainsFunc(s.entries(), func(e Entry) bool { return e.NodeID == nodeID })
