@@ -64,6 +64,9 @@ const maxRounds = 9
 
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
+	if _, err := r.Dir.Proxy(); err != nil {
+		return Outcome{}, err
+	}
 	if !o.DryRun {
 		unlock, err := r.Dir.Lock()
 		if err != nil {

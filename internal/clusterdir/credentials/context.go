@@ -94,19 +94,20 @@ func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Locatio
 		f.Contexts[a.grant.Context] = c
 		c.Certificate = certificate
 		c.ServerName = cmp.Or(cluster.Hostname, c.ServerName)
-		if err := a.chooseProxy(c, location); err != nil {
-			return err
-		}
 		if err := a.trustCA(c, filepath.Dir(contexts)); err != nil {
 			return err
 		}
 		a.cluster = cluster
 		a.cluster.Hostname = c.ServerName
-		a.proxy = c.Proxy
-		if len(location.Nodes) == 0 {
-			return nil
+		if len(location.Nodes) > 0 {
+			if err := c.Follow(location.Nodes); err != nil {
+				return err
+			}
 		}
-		return c.Follow(location.Nodes)
+		// This comes last, because it records the choice, which a refusal would keep out of the context.
+		err := a.chooseProxy(c, location)
+		a.proxy = c.Proxy
+		return err
 	})
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ func (a *Access) chooseProxy(c *nodeclient.Context, location clusterdir.Location
 	}
 	stated, err := a.dir.Proxy()
 	if err != nil {
-		return err
+		return nil // A committed mistake must not stop a key holder, who keeps the last proxy. up reports it.
 	}
 	path, err := a.ownPath(takenProxyFile)
 	if err != nil {

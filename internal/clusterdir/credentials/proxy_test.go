@@ -29,6 +29,7 @@ func TestContextFollowsTheProxyOfTheDirectoryUnlessItHasItsOwn(t *testing.T) {
 	}
 	require("http://first:3128\r\n", "http://first:3128")
 	require("socks5://second:1080", "socks5://second:1080")
+	require("a mistake", "socks5://second:1080")
 	require("", "")
 	must.NoError(t, nodeclient.Update(a.ContextFile, func(f *nodeclient.File) error {
 		f.Contexts[a.Context()].Proxy = "http://own:3128"
@@ -39,7 +40,7 @@ func TestContextFollowsTheProxyOfTheDirectoryUnlessItHasItsOwn(t *testing.T) {
 
 	for stated, want := range map[string]string{"http://me:secret@first:3128": "contains credentials", "first": "must be http://HOST:PORT"} {
 		m.write(clusterdir.ProxyFile, stated)
-		_, err := a.Connect(prod, clusterdir.Location{})
+		_, err := a.dir.Proxy()
 		requireError(t, err, want)
 	}
 }

@@ -72,7 +72,7 @@ func checkPort(m inventory.Machine) error {
 // Warnings names the lists of node.hcl that do not admit this computer. They may be right all the same, behind a router
 // that translates addresses.
 func (s *Inventory) Warnings(v clusterdir.View) []string {
-	proxy, _ := s.dir.Proxy() // The connection to the nodes has reported an invalid one.
+	proxy, _ := s.dir.Proxy() // up has refused an invalid one.
 	if v.Serves() || proxy != "" {
 		return nil
 	}
