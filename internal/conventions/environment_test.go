@@ -64,6 +64,7 @@ var intended = map[influence]map[string]string{
 		"internal/image/download/":             "a bake downloads releases",
 		"internal/image/proxy.go":              "a bake downloads packages",
 		"internal/operate/fleet/prometheus.go": "without --http-config, a query carries no credentials",
+		"internal/operate/rollout/connect.go":  "the agents are reached with TLS from end to end",
 	},
 	cloudLogin: {
 		"internal/platform/aws/":   "it checks and uses the same login as Packer and Terraform",

@@ -1,11 +1,16 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"strconv"
 
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
@@ -13,13 +18,18 @@ import (
 const DefaultAgentPort = 9810
 
 // FromEnvironment returns a source whose clients are configured by Vault's environment variables. The agents are
-// reached with the same certificates and the same proxy as the servers.
+// reached with the same certificates as the servers. VAULT_PROXY_ADDR is only for the servers, and its proxy may allow no
+// other port.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {
 	c, err := vaultclient.ReadEnvironment(vaultclient.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
 	if err != nil {
 		return nil, err
 	}
-	return newSource(c, apiPort, agentPort)
+	toAgents := likeServers(c)
+	if cmp.Or(os.Getenv(api.EnvVaultProxyAddr), os.Getenv(api.EnvHTTPProxy)) != "" {
+		proxy.UseEnvironment(toAgents)
+	}
+	return newSource(c, toAgents, apiPort, agentPort)
 }
 
 // FromMember returns a source for a connection to one member. The other members have the same port, and the agents are
@@ -33,16 +43,20 @@ func FromMember(c vaultclient.Connection, agentPort int) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the member's address %s has no port", c.Address)
 	}
-	return newSource(c, apiPort, agentPort)
+	return newSource(c, likeServers(c), apiPort, agentPort)
 }
 
-func newSource(c vaultclient.Connection, apiPort, agentPort int) (*Source, error) {
+// likeServers returns a new transport with the route and the certificates of a connection.
+func likeServers(c vaultclient.Connection) *http.Transport {
+	t := c.Transport
+	return &http.Transport{Proxy: t.Proxy, OnProxyConnectResponse: t.OnProxyConnectResponse, TLSClientConfig: t.TLSClientConfig}
+}
+
+func newSource(c vaultclient.Connection, toAgents *http.Transport, apiPort, agentPort int) (*Source, error) {
 	client, name, err := c.Open()
 	if err != nil {
 		return nil, err
 	}
-	agents := vaultclient.EitherName(&http.Transport{
-		Proxy: c.Transport.Proxy, OnProxyConnectResponse: c.Transport.OnProxyConnectResponse, TLSClientConfig: c.Transport.TLSClientConfig,
-	}, name)
+	agents := vaultclient.EitherName(toAgents, name)
 	return &Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: apiPort, AgentPort: agentPort}, nil
 }
