@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -10,27 +11,24 @@ import (
 
 // tryStores tries the stores of the backups before a plan gives node.hcl to a machine, once in a run.
 //
-// A failure refuses only the first start, whose bootstrap would wait for the store without an end. Any other plan gets a
-// warning, because it may be a repair, or a restore after the store was lost too.
+// A store's refusal stops only the first start, whose bootstrap would wait for the store without an end. Any other plan gets
+// a warning, because it may be a repair, or a restore after the store was lost too.
 func (u *up) tryStores(ctx context.Context, p *plan) error {
 	if u.triedStores || !p.dependsOnStores() || !u.IsAdmin() {
 		return nil
 	}
 	u.triedStores = true
-	untried, err := stores.Try(ctx, u.Run)
+	trial, err := stores.Try(ctx, u.Run, !u.DryRun)
 	startsCluster := p.isFirstStart && p.has(kindCreate)
 	if startsCluster {
-		for _, name := range untried {
-			p.warnings = append(p.warnings, "The backup store "+name+" was not tried, because the directory lacks its keys.")
-		}
+		p.warnings = append(p.warnings, trial.Doubts...)
 	}
-	switch {
-	case err == nil:
-		return nil
-	case startsCluster && !u.Options.NoBackup:
-		return hints.With(err, "if only the nodes can reach the store, run "+u.RepeatWith("--no-backup"))
+	if trial.Refused != nil && startsCluster && !u.Options.NoBackup {
+		return hints.With(trial.Refused, "if the store admits only the nodes, run "+u.RepeatWith("--no-backup"))
 	}
-	p.warnings = append(p.warnings, "Backups may fail: "+inOneLine(err))
+	if err := errors.Join(err, trial.Refused, trial.Unreached); err != nil {
+		p.warnings = append(p.warnings, "Backups may fail: "+inOneLine(err))
+	}
 	return nil
 }
 

@@ -103,6 +103,29 @@ func TestFirstStartIsRefusedWithTheReasonOfTheStore(t *testing.T) {
 	}
 }
 
+func TestStoreThatOnlyTheNodesMayReachDoesNotStopAFirstStart(t *testing.T) {
+	store := refusingStore(t, "", 0, "")
+	store.Close()
+	if got := approveWithStore(t, "new grow", trustedSink(store), func(*up) {}); !strings.HasPrefix(got, "asked: Backups may fail") {
+		t.Error(got)
+	}
+}
+
+func TestStoreThatOnlyThisComputerTrustsGetsAWarning(t *testing.T) {
+	store := refusingStore(t, "", 0, "")
+	trust := func(u *up) { u.StoreCAs = certtest.PEM(store.Certificate()) }
+	if got := approveWithStore(t, "new grow", fmt.Sprintf("endpoint = %q", store.URL), trust); !strings.Contains(got, "the nodes trust only") {
+		t.Error(got)
+	}
+}
+
+func TestDryRunDoesNotWriteToTheStore(t *testing.T) {
+	sink := trustedSink(refusingStore(t, "POST", 403, "AccessDenied"))
+	if got := approveWithStore(t, "new grow", sink, func(u *up) { u.DryRun = true }); got != "asked: " {
+		t.Error(got)
+	}
+}
+
 func TestDryRunShowsThePlanThatCannotBeCarriedOut(t *testing.T) {
 	sink := trustedSink(refusingStore(t, "GET", 404, "NoSuchBucket"))
 	for _, dryRun := range []bool{false, true} {

@@ -3,6 +3,7 @@ package s3url
 import (
 	"cmp"
 	"errors"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -51,6 +52,16 @@ var vendors = []vendor{
 	{host: `s3\.` + anyRegion + `\.scw\.cloud`},
 	{host: anyRegion + `\.vultrobjects\.com`},
 	{host: `s3(?:\.` + anyRegion + `)?\.wasabisys\.com`},
+}
+
+// IsPublicVendor reports whether an endpoint's URL belongs to a known vendor, whose certificates are from public CAs.
+func IsPublicVendor(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return false
+	}
+	_, isKnown := findVendor(u.Hostname())
+	return isKnown
 }
 
 // findVendor returns what a host name says. The endpoint of the result is only a host.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptrace"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
-	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/cloud/s3url"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -16,51 +18,84 @@ import (
 // tryTime is for one store, with the SDK's retries.
 const tryTime = 30 * time.Second
 
-// Try uses the object stores of node.hcl as a node would, with its keys and its CA, and leaves nothing in them. untried
-// names the stores whose keys the directory lacks. Nothing is tried in a cloud, where up creates the bucket.
-func Try(ctx context.Context, r *clusterdir.Run) (untried []string, _ error) {
+// Trial is what this computer has found out about the object stores of node.hcl.
+type Trial struct {
+	// Refused has the failures of stores that this computer has reached. The nodes would fail too.
+	Refused error
+	// Unreached has the failures of the other stores, which may admit only the nodes.
+	Unreached error
+	// Doubts are sentences about what the trial could not show.
+	Doubts []string
+}
+
+// Try lists the stores with the nodes' keys. With mayWrite, it also begins and aborts an upload. Nothing is tried in a
+// cloud, where up creates the bucket.
+func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
+	var t Trial
 	if _, inCloud := r.Provider.(CloudProvider); inCloud {
-		return nil, nil
+		return t, nil
 	}
 	blocks, err := Blocks(ctx, r)
 	if errors.Is(err, ErrNone) || errors.Is(err, ErrUnknown) || errors.Is(err, node.ErrNoSnapshotBlock) {
-		return nil, nil
+		return t, nil
 	}
 	if err != nil {
-		return nil, err
+		return t, err
 	}
 	keys, err := storeKeys(r)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
 	user, err := User(ctx, r)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
-	var failures []error
 	for _, block := range blocks {
 		hasSameKeys := len(keys) == 2 && len(block.References) == 2 &&
 			block.References["access_key"] == "credential:"+accessCredential &&
 			block.References["secret_key"] == "credential:"+secretCredential
 		if !hasSameKeys {
-			untried = append(untried, block.Name())
+			t.Doubts = append(t.Doubts, "The backup store "+block.Name()+" was not tried, because the directory lacks its keys.")
 			continue
 		}
-		if err := try(ctx, r, user, block); err != nil {
-			failures = append(failures, fmt.Errorf("try the backup store %s: %w", placeOf(block), err))
+		store, err := user.Open(block)
+		if err != nil {
+			return t, fmt.Errorf("open the backup store %s: %w", placeOf(block), err)
 		}
+		// The stores' clients reword their errors, so only the connection shows whether the store was reached.
+		var reached atomic.Bool
+		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{TLSHandshakeStart: func() { reached.Store(true) }})
+		err = try(traced, r, store, mayWrite)
+		t.note(block, err, reached.Load())
 	}
-	return untried, errors.Join(failures...)
+	return t, nil
 }
 
-func try(ctx context.Context, r *clusterdir.Run, user snapshot.User, block node.SnapshotSink) error {
-	store, err := user.Open(block)
+func (t *Trial) note(block node.SnapshotSink, err error, reached bool) {
 	if err != nil {
-		return err
+		err = fmt.Errorf("try the backup store %s: %w", placeOf(block), err)
 	}
+	switch {
+	case err != nil && reached:
+		t.Refused = errors.Join(t.Refused, err)
+	case err != nil:
+		t.Unreached = errors.Join(t.Unreached, err)
+	case mayHavePrivateCA(block):
+		t.Doubts = append(t.Doubts, "This computer trusts the backup store "+placeOf(block)+
+			", but the nodes trust only the CAs of their image. If the store has a private CA, set ca_pem in the sink.")
+	}
+}
+
+// mayHavePrivateCA reports whether only this computer's own list of CAs may have verified a store.
+func mayHavePrivateCA(block node.SnapshotSink) bool {
+	endpoint := block.Options["endpoint"]
+	return endpoint != "" && len(block.CA()) == 0 && !s3url.IsPublicVendor(endpoint)
+}
+
+func try(ctx context.Context, r *clusterdir.Run, store objectstore.Store, mayWrite bool) error {
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()
-	_, err = failFast{store, &r.StoreTimeouts}.List(ctx)
+	_, err := failFast{store, &r.StoreTimeouts}.List(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return hints.With(errors.New("it does not answer"), "check that it runs, and that this computer reaches it, directly or through HTTPS_PROXY")
 	}
@@ -68,7 +103,7 @@ func try(ctx context.Context, r *clusterdir.Run, user snapshot.User, block node.
 		return fmt.Errorf("list: %w", err)
 	}
 	checker, canCheck := store.(objectstore.WriteChecker)
-	if !canCheck {
+	if !canCheck || !mayWrite {
 		return nil
 	}
 	if err := checker.CheckWrite(ctx); err != nil {

@@ -22,13 +22,12 @@ func TestEditsOfTheDirectoryTakeEffectInContainers(t *testing.T) {
 
 // startWithWrongStore also gives bob's place to dave after init.
 func (s *story) startWithWrongStore() {
-	s.manual.flags = append(s.manual.flags, "--nodes", "--admin", "--timeout", "--no-backup", "--backup-store", "--backup-access-key", "--backup-secret-key-file")
+	s.manual.flags = append(s.manual.flags, "--nodes", "--admin", "--timeout", "--backup-store", "--backup-access-key", "--backup-secret-key-file")
 	store := world.Subnet + "1:9000" // Nothing listens there.
 	s.describeWith(" --nodes 1 --admin alice --admin carol --backup-store https://" + store + "/backup" +
 		" --backup-access-key id --backup-secret-key-file bmc-password")
 	s.alice.runs("rm prod/keys/holders/bob.pub && cp dave.pub prod/keys/holders")
-	s.alice.gets(refused, up, "it was not begun", store, "--no-backup")
-	s.alice.gets(refused, up+" --no-backup --timeout 60s", "hostcheck-bootstrap", store)
+	s.alice.gets(refused, up+" --timeout 60s", "Backups may fail", "hostcheck-bootstrap", store)
 	s.alice.gets(waitsForPeople, "imagebuild status prod", "hostcheck-bootstrap", store)
 }
 
