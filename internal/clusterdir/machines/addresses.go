@@ -51,7 +51,7 @@ func addresses(s clusterdir.Settings) ([]netip.Prefix, error) {
 
 func checkNodeAddresses(all []netip.Prefix, nodes int) error {
 	if len(all) > nodes {
-		return hints.With(fmt.Errorf("there are %d addresses for %d nodes", len(all), nodes), "name fewer, or raise --nodes")
+		return hints.With(fmt.Errorf("there are %d addresses for %d nodes", len(all), nodes), "name fewer, or raise the number of nodes")
 	}
 	for i, prefix := range all {
 		if slices.ContainsFunc(all[:i], func(other netip.Prefix) bool { return other.Addr() == prefix.Addr() }) {

@@ -33,7 +33,7 @@ func assignGateways(nodes []netip.Prefix, given []string) ([]string, error) {
 		}
 		if !slices.Contains(assigned, value) {
 			return nil, hints.With(fmt.Errorf("%s is in none of the nodes' networks", gateway),
-				"correct it, or the prefix length in --"+AddressFlag)
+				"correct it, or the prefix length of the nodes' addresses")
 		}
 	}
 	return assigned, nil
