@@ -91,8 +91,10 @@ resource "terraform_data" "guard" {
       identity = google_service_account.node.id
       key      = local.key_id
       bucket   = google_storage_bucket.backup.id
-      balancer = one(google_compute_address.api[*].id) # running nodes accept no other address
-      network  = data.google_compute_subnetwork.node.self_link
+
+      # Running nodes accept no other address of the load balancer. It has no guard of its own, because the states of
+      # earlier releases would lack that. The proxy kind adds nothing to the value.
+      network = join(" ", concat([data.google_compute_subnetwork.node.self_link], google_compute_address.api[*].id))
     },
     { for holder in keys(var.key_holders) : "share-${holder}" => google_secret_manager_secret.share[holder].id },
     # A group that shrinks deletes machines of its own choice, all at once.

@@ -82,6 +82,8 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	refused("bucket", "plan", "-var=name=vault-prod-eu2")
 	set(changes, `node_count = 5`, `zones = ["europe-west3-a"]`)
 	refused("group", "plan")
+	set(changes, `node_count = 5`, `proxy_subnetwork = null`, `clients = ["10.2.0.0/16"]`)
+	refused("network", "plan")
 	set(changes, `node_count = 5`, `key_holders = { alice = `+alice+`, carol = `+bob+` }`)
 	refused("share-bob", "plan")
 	set(changes, `restore = true`)
@@ -132,7 +134,7 @@ func TestGooglePassthroughBalancerIsAppliedAndKeepsItsAddress(t *testing.T) {
 		t.Errorf("a second plan is not empty:\n%s", w.Run("show", "plan"))
 	}
 	_, err := w.Try("plan", "-var=clients=[]", "-var=proxy_subnetwork=proxies")
-	if !strings.Contains(fmt.Sprint(err), `.guard["balancer"] has`) {
+	if !strings.Contains(fmt.Sprint(err), `.guard["network"] has`) {
 		t.Errorf("the guard did not refuse another load balancer: %v", err)
 	}
 }

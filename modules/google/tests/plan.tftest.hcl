@@ -153,6 +153,11 @@ run "a_proxy_subnetwork_selects_a_proxy_load_balancer" {
     )
     error_message = "An existing cluster would get another load balancer or another node.hcl."
   }
+
+  assert {
+    condition     = terraform_data.guard["network"].triggers_replace == data.google_compute_subnetwork.node.self_link
+    error_message = "The guard of an existing cluster would refuse this release."
+  }
 }
 
 run "clients_behind_a_proxy_are_refused" {
