@@ -4,6 +4,7 @@ package azure
 import (
 	_ "embed"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -38,8 +39,7 @@ func Platform() scalinggroup.Cloud {
 		),
 		StoreArgument: storeArgument,
 		Program:       "az",
-		// The roots of earlier releases lack the provider's argument.
-		Environment: []string{"ARM_RESOURCE_PROVIDER_REGISTRATIONS=none"},
+		Environment:   environment,
 		Precious: []string{
 			"azapi_resource", "azurerm_key_vault", "azurerm_key_vault_key", "azurerm_storage_account",
 			"azurerm_storage_container", "azurerm_user_assigned_identity",
@@ -58,4 +58,19 @@ func Platform() scalinggroup.Cloud {
 		},
 		Account: open,
 	}
+}
+
+// environment keeps azurerm from registering resource providers, unless the user has chosen otherwise. azurerm has an older
+// and a newer setting for that, and refuses to get both.
+func environment(root *scalinggroup.Root) []string {
+	const older, newer = "ARM_SKIP_PROVIDER_REGISTRATION", "ARM_RESOURCE_PROVIDER_REGISTRATIONS"
+	switch {
+	case root.Contains(`resource_provider_registrations = "none"`):
+		return []string{older + "=false"} // The shell may have it, and the root already says the same.
+	case root.Contains("resource_provider_registrations"), root.Contains("skip_provider_registration"):
+		return nil
+	case os.Getenv(older) != "", os.Getenv(newer) != "":
+		return nil
+	}
+	return []string{newer + "=none"} // The roots of earlier releases lack the argument.
 }

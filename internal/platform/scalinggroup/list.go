@@ -36,7 +36,10 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
 	p := &driver{Provider: s, run: r, view: v, seen: seen}
-	p.terraform = &terraform{run: r, module: s.cloud.Name(), environment: s.cloud.Environment}
+	p.terraform = &terraform{run: r, module: s.cloud.Name()}
+	if s.cloud.Environment != nil {
+		p.terraform.environment = s.cloud.Environment(s.root)
+	}
 	p.wanted, err = p.target(seen.record, v)
 	if err != nil {
 		return platform.Listing{}, err
