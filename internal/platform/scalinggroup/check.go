@@ -34,17 +34,24 @@ func (p *driver) checkRoot(ctx context.Context) error {
 	return p.checkFirstNodeConfig(ctx)
 }
 
-// needsRoom is false for a group that shrinks, and for the replacement of a machine that is destroyed first. A full quota
-// must not prevent those.
-func (p *driver) needsRoom() bool {
-	shrinks := len(p.seen.machines) > p.wanted.Size
-	return p.publishes() || p.grows() || p.configMayChange() && !shrinks
-}
-
+// checkAccount fails only if an image or a machine is sure to be added. A full quota must not prevent a group from
+// shrinking, a machine from being destroyed and replaced, or a change of the root that may need no new machine.
 func (p *driver) checkAccount(ctx context.Context) error {
-	if !p.needsRoom() {
+	needsRoom := p.publishes() || p.grows()
+	shrinks := len(p.seen.machines) > p.wanted.Size
+	mayNeedRoom := p.configMayChange() && !shrinks
+	if !needsRoom && !mayNeedRoom {
 		return nil
 	}
+	err := p.examineAccount(ctx)
+	if err == nil || needsRoom || ctx.Err() != nil {
+		return err
+	}
+	p.run.Say("warning: applying the change or starting a further machine may fail: " + err.Error())
+	return nil
+}
+
+func (p *driver) examineAccount(ctx context.Context) error {
 	read := slices.Collect(maps.Keys(account.Defaults(p.cloud.Check.New())))
 	for _, name := range p.root.computedAmong(read) {
 		p.warnUnchecked(name, "only Terraform can evaluate it, so the check of the account assumes its default")

@@ -36,11 +36,18 @@ func TestAccountIsCheckedWheneverAFurtherMachineMayStart(t *testing.T) {
 	must.Get(s.checkFullAccount())
 
 	s.edit("first", "second")
-	_, err := s.checkFullAccount()
-	expectError(t, err, "no room for prod")
+	if said := must.Get(s.checkFullAccount()); !strings.Contains(said, "warning: ") || !strings.Contains(said, "no room for prod") {
+		t.Errorf("after a change of the root: got %q", said)
+	}
 
 	s.start("a2", "b2")
-	must.Get(s.checkFullAccount())
+	if said := must.Get(s.checkFullAccount()); said != "" {
+		t.Errorf("for a group that shrinks: got %q", said)
+	}
+
+	s.run.Image.RootHash = "next"
+	_, err := s.checkFullAccount()
+	expectError(t, err, "no room for prod")
 }
 
 func TestCheckNamesTheArgumentsThatItCannotRead(t *testing.T) {
