@@ -60,10 +60,11 @@ func (p *driver) examineAccount(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	report, err := p.cloud.Check.Check(ctx, account.Options{
-		Scope:     account.Scope{Publish: p.publishes(), Cluster: true},
-		Variables: account.Variables{Files: p.root.values},
-		Further:   p.cloud.Permissions,
-		Store:     store,
+		Scope:        account.Scope{Publish: p.publishes(), Cluster: true},
+		Variables:    account.Variables{Files: p.root.values},
+		Further:      p.cloud.Permissions,
+		Store:        store,
+		CreatesStore: p.lacksStore(),
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.dir.Path(RootFile), err)

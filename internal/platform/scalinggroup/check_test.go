@@ -20,6 +20,9 @@ func (*fullAccount) Validate(account.Scope) error { return nil }
 
 func (*fullAccount) Check(_ context.Context, s *account.Session) {
 	s.Fail("quota", errors.New("no room for "+s.Store), "")
+	if s.CreatesStore {
+		s.Fail("store", errors.New("cannot create the store"), "")
+	}
 }
 
 // checkFullAccount returns what the check has said, and its result.
@@ -48,6 +51,16 @@ func TestAccountIsCheckedWheneverAFurtherMachineMayStart(t *testing.T) {
 	s.run.Image.RootHash = "next"
 	_, err := s.checkFullAccount()
 	expectError(t, err, "no room for prod")
+}
+
+func TestCreationOfTheStoreIsCheckedOnlyUntilItExists(t *testing.T) {
+	s := newScene(t)
+	if _, err := s.checkFullAccount(); err == nil || strings.Contains(err.Error(), "cannot create the store") {
+		t.Errorf("with a store: got %v", err)
+	}
+	s.account.notes = nil
+	_, err := s.checkFullAccount()
+	expectError(t, err, "cannot create the store")
 }
 
 func TestCheckNamesTheArgumentsThatItCannotRead(t *testing.T) {

@@ -153,7 +153,7 @@ func (p *driver) checkNamesToReplace() error {
 func (p *driver) group() *platform.Group {
 	g := &platform.Group{Zones: p.account.Zones(), WasRebalanced: p.seen.Spread == p.wanted, FromRecord: p.seen.offline != nil,
 		ConfigMayChange: p.configMayChange(), Rollout: p.rollout, Check: p.check}
-	if p.seen.Schema == "" {
+	if p.lacksStore() {
 		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Create the store for Terraform's state.", Do: p.createStore})
 	}
 	if p.certificateIsDue(p.seen.record) {
@@ -173,6 +173,8 @@ func (p *driver) group() *platform.Group {
 	}
 	return g
 }
+
+func (p *driver) lacksStore() bool { return p.seen.Schema == "" }
 
 func (p *driver) configMayChange() bool {
 	return !p.wanted.Restore && p.seen.Applied.Inputs != p.wanted.Inputs

@@ -12,9 +12,6 @@ var publishPermissions = slices.Concat(
 	account.Prefixed("ec2:", "DescribeSnapshots DescribeImages RegisterImage CreateTags DeleteSnapshot DeregisterImage"),
 )
 
-// storePermissions include those of Terraform's backend.
-var storePermissions = account.Prefixed("s3:", "CreateBucket PutBucketVersioning ListBucket GetObject PutObject DeleteObject")
-
 var modulePermissions = account.Permissions{
 	"data.aws_ami":               {"ec2:DescribeImages"},
 	"data.aws_caller_identity":   nil,
@@ -59,6 +56,15 @@ var tagPermissions = account.Permissions{
 	"aws_kms_key":              {"kms:TagResource"},
 	"aws_lb":                   {"elasticloadbalancing:AddTags"},
 	"aws_s3_bucket":            {"s3:PutBucketTagging"},
+}
+
+// storeActions include those of Terraform's backend.
+func (c *checker) storeActions() []string {
+	actions := account.Prefixed("s3:", "ListBucket GetObject PutObject DeleteObject")
+	if c.s.CreatesStore {
+		actions = append(actions, "s3:CreateBucket", "s3:PutBucketVersioning")
+	}
+	return actions
 }
 
 func (c *checker) moduleActions(ctx context.Context) []string {

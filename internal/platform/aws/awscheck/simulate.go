@@ -36,7 +36,7 @@ func (c *checker) checkPermissions(ctx context.Context) {
 	}
 	if c.s.Store != "" {
 		inStore := func(action string) string { return c.inBucket(c.s.Store, action) }
-		c.checkActions(ctx, "permissions for the bucket "+c.s.Store, principal, storePermissions, inStore)
+		c.checkActions(ctx, "permissions for the bucket "+c.s.Store, principal, c.storeActions(), inStore)
 	}
 }
 

@@ -50,8 +50,10 @@ type Options struct {
 	Variables Variables
 	// Further are permissions that the caller needs besides those of the module. They are not recorded.
 	Further []string
-	// Store is the name of the store that the caller creates before Terraform runs, or "". It is not recorded.
-	Store string
+	// Store is the name of the store for Terraform's state, or "". CreatesStore means that the caller has yet to create it.
+	// Neither is recorded.
+	Store        string
+	CreatesStore bool
 	// Recording may be nil.
 	Recording *preflight.Recording
 }
@@ -80,6 +82,7 @@ func (c Cloud) Check(ctx context.Context, o Options) (*preflight.Report, error) 
 	s := newSession(c, scope, o.Recording)
 	s.Further = o.Further
 	s.Store = o.Store
+	s.CreatesStore = o.CreatesStore
 	s.nodesUseProxy, err = preflight.Observe(o.Recording, "proxy", func() (bool, error) { return o.Variables.hasProxy(), nil })
 	if err != nil {
 		return nil, err

@@ -35,9 +35,10 @@ type Session struct {
 	Scope
 	// Header is added to the requests of [Session.JSON].
 	Header http.Header
-	// Further and Store are those of the [Options].
-	Further []string
-	Store   string
+	// Further, Store and CreatesStore are those of the [Options].
+	Further      []string
+	Store        string
+	CreatesStore bool
 
 	nodesUseProxy bool
 
