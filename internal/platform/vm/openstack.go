@@ -43,7 +43,16 @@ if [ -n "$mac" ] && [ "$assigned" != "$mac" ]; then
   exit 1
 fi
 
+volume_has() { openstack volume show -f value -c "$1" "$volume" | grep -Eqix "$2"; }
 volume=$(openstack volume list --name "$name" -f value -c ID)
+# A volume that has failed before it became bootable has never held a node's data.
+if [ -n "$volume" ] && volume_has status error && volume_has bootable false; then
+  openstack volume delete "$volume"
+  while volume_has status deleting 2>/dev/null; do
+    sleep 5
+  done
+  volume=$(openstack volume list --name "$name" -f value -c ID)
+fi
 if [ -z "$volume" ]; then
   unfinished=$(openstack image list --private --name "$name" -f value -c ID)
   [ -z "$unfinished" ] || openstack image delete "$unfinished"
@@ -53,9 +62,13 @@ if [ -z "$volume" ]; then
     --property hw_watchdog_action=reset -f value -c id "$name")
   volume=$(openstack volume create --image "$image" --size "$DISK_GIB" ${VOLUME_TYPE:+--type "$VOLUME_TYPE"} -f value -c id "$name")
 fi
-while openstack volume show -f value -c status "$volume" | grep -qx -e creating -e downloading; do
+while volume_has status 'creating|downloading'; do
   sleep 5
 done
+if ! volume_has status available; then
+  echo "The volume $volume is not available. Find the cause with openstack volume show, and run this script again." >&2
+  exit 1
+fi
 openstack server create --flavor "$FLAVOR" --port "$port" --volume "$volume" \
   --use-config-drive --user-data "$name.seed" ${ZONE:+--availability-zone "$ZONE"} --wait -f value -c id "$name"
 `,

@@ -101,3 +101,16 @@ func TestOpenStackScriptsContinueAfterAnInterruption(t *testing.T) {
 		p.requireResources(step.left)
 	}
 }
+
+func TestOpenStackReplacesAFailedVolumeOnlyIfItHasNeverBooted(t *testing.T) {
+	p := newProject(t, "")
+	volume := "volume-" + p.machine.Label
+	p.put(volume, "status error bootable true")
+	if output, err := p.run(p.create, "OWNER=yes"); err == nil || !strings.Contains(output, "is not available") {
+		t.Fatalf("with a volume that may have data: %v\n%s", err, output)
+	}
+	p.requireResources("port volume")
+	p.put(volume, "status error bootable false")
+	p.succeed(p.create, "OWNER=yes")
+	p.requireResources("image port server volume")
+}
