@@ -25,11 +25,11 @@ import (
 type peopleReader struct {
 	identity *holder.Identity
 	// pipes keeps what can be read only once, by its path.
-	pipes map[string][]byte
+	pipes map[string]func() ([]string, error)
 }
 
 func newPeopleReader(identity *holder.Identity) *peopleReader {
-	return &peopleReader{identity: identity, pipes: map[string][]byte{}}
+	return &peopleReader{identity: identity, pipes: map[string]func() ([]string, error){}}
 }
 
 // parse reads NAME=KEY, NAME=FILE or NAME. Its errors quote no key, which might be the private one.

@@ -3,16 +3,14 @@ package scaffold
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
-
-	"golang.org/x/crypto/ssh"
+	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 // publicKey is the one key that a directory has for a person.
@@ -45,63 +43,15 @@ func (r *peopleReader) readKey(source string) (publicKey, error) {
 
 // usableKeys returns at least one key.
 func (r *peopleReader) usableKeys(source string) ([]string, error) {
-	usable, invalid := parseKeys(source)
-	if invalid == nil {
-		return usable, nil
-	}
 	if strings.HasPrefix(source, "https://") {
 		return nil, hints.With(errors.New("this is a URL, and init downloads nothing"), "save the keys in a file, and name that file")
 	}
-	content, err := r.readFile(source)
-	if failure, ok := errors.AsType[*fs.PathError](err); ok { // Its path is not quoted, because it may be a private key.
-		return nil, fmt.Errorf("as a file: %w; as a key: %w", failure.Err, invalid)
+	if read, isPipe := r.pipes[source]; isPipe {
+		return read()
 	}
-	if err != nil {
-		return nil, err
+	read := sync.OnceValues(func() ([]string, error) { return holder.ReadPublicKeys(source) })
+	if info, err := os.Stat(source); err == nil && !info.Mode().IsRegular() {
+		r.pipes[source] = read
 	}
-	content, err = text.UTF8(content)
-	if err != nil {
-		return nil, err
-	}
-	return parseKeys(string(content))
-}
-
-func (r *peopleReader) readFile(path string) ([]byte, error) {
-	if content, wasRead := r.pipes[path]; wasRead {
-		return content, nil
-	}
-	content, err := text.ReadFile(path)
-	if info, unknown := os.Stat(path); err == nil && unknown == nil && !info.Mode().IsRegular() {
-		r.pipes[path] = content
-	}
-	return content, err
-}
-
-// parseKeys skips the SSH keys that cannot decrypt, unless there are no others.
-func parseKeys(lines string) ([]string, error) {
-	var usable []string
-	reason := errors.New("it contains no key")
-	for line := range strings.Lines(lines) {
-		line = trim(line)
-		if line == "" || strings.HasPrefix(line, "#") {
-			continue
-		}
-		sshKey, _, _, _, notSSH := ssh.ParseAuthorizedKey([]byte(line))
-		if notSSH == nil { // This drops the options of authorized_keys, and the comment.
-			line = strings.TrimSpace(string(ssh.MarshalAuthorizedKey(sshKey)))
-		}
-		_, err := agekey.Parse(line)
-		switch {
-		case err != nil && notSSH != nil:
-			return nil, err
-		case err != nil:
-			reason = err
-		case !slices.Contains(usable, line):
-			usable = append(usable, line)
-		}
-	}
-	if len(usable) == 0 {
-		return nil, reason
-	}
-	return usable, nil
+	return read()
 }

@@ -121,6 +121,7 @@ func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
 	for argument, want := range map[string]string{
 		key.String(): "no valid name", "alice=" + key.String(): "this is the private key",
 		"alice=" + file(t, key.String()): "this is the private key", "alice=missing.pub": "no such file",
+		"alice=" + file(t, key.Recipient().String()+"\n"+must.Get(age.GenerateX25519Identity()).Recipient().String()): "contains 2 keys",
 	} {
 		_, err := ParseHolder(argument)
 		check(err, want)

@@ -6,6 +6,9 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"unicode"
+
+	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -30,32 +33,65 @@ func ParseHolder(argument string) (keyshares.Holder, error) {
 	return keyshares.Holder{Name: name, Key: agekey.Bare(key)}, nil
 }
 
-// ReadPublicKey takes a public key, or a file that contains one.
+// ReadPublicKey is [ReadPublicKeys] for exactly one key.
 func ReadPublicKey(keyOrFile string) (string, error) {
-	_, invalid := agekey.Parse(keyOrFile)
-	if invalid == nil {
-		return keyOrFile, nil
-	}
-	content, err := text.ReadFile(keyOrFile)
-	if failure, ok := errors.AsType[*fs.PathError](err); ok { // Its path is not quoted, because it may be a private key.
-		return "", fmt.Errorf("as a file: %w; as a key: %w", failure.Err, invalid)
-	}
-	if err == nil {
-		content, err = text.UTF8(content)
-	}
+	keys, err := ReadPublicKeys(keyOrFile)
 	if err != nil {
 		return "", err
 	}
-	var keys []string
-	for line := range strings.Lines(string(content)) {
-		line = strings.TrimSpace(line)
-		if line != "" && !strings.HasPrefix(line, "#") {
-			keys = append(keys, line)
+	if len(keys) > 1 {
+		return "", hints.With(fmt.Errorf("it contains %d keys", len(keys)), "use exactly one key, on one line")
+	}
+	return keys[0], nil
+}
+
+// ReadPublicKeys takes a public key, or a file with one or more, such as GitHub's USER.keys. It returns at least one key.
+func ReadPublicKeys(keyOrFile string) ([]string, error) {
+	keys, invalid := parseKeys(keyOrFile)
+	if invalid == nil {
+		return keys, nil
+	}
+	content, err := text.ReadFile(keyOrFile)
+	if failure, ok := errors.AsType[*fs.PathError](err); ok { // Its path is not quoted, because it may be a private key.
+		return nil, fmt.Errorf("as a file: %w; as a key: %w", failure.Err, invalid)
+	}
+	if err != nil {
+		return nil, err
+	}
+	content, err = text.UTF8(content)
+	if err != nil {
+		return nil, err
+	}
+	return parseKeys(string(content))
+}
+
+// parseKeys skips the SSH keys that cannot decrypt, unless there are no others.
+func parseKeys(lines string) ([]string, error) {
+	var usable []string
+	reason := errors.New("it contains no key")
+	for line := range strings.Lines(lines) {
+		line = strings.TrimFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		sshKey, _, _, _, notSSH := ssh.ParseAuthorizedKey([]byte(line))
+		if notSSH == nil { // This drops the options of authorized_keys, and the comment.
+			line = strings.TrimSpace(string(ssh.MarshalAuthorizedKey(sshKey)))
+		}
+		_, err := agekey.Parse(line)
+		switch {
+		case err != nil && notSSH != nil:
+			return nil, err
+		case err != nil:
+			reason = err
+		case !slices.Contains(usable, line):
+			usable = append(usable, line)
 		}
 	}
-	key := strings.Join(keys, "\n")
-	_, err = agekey.Parse(key)
-	return key, err
+	if len(usable) == 0 {
+		return nil, reason
+	}
+	return usable, nil
 }
 
 // Complete fills in what a wish leaves out from the present holders: the keys of holders who stay, the threshold, or all
