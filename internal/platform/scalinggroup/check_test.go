@@ -20,6 +20,9 @@ func (*fullAccount) Validate(account.Scope) error { return nil }
 
 func (*fullAccount) Check(_ context.Context, s *account.Session) {
 	s.Fail("quota", errors.New("no room for "+s.Store), "")
+	if s.CreatesStore {
+		s.Fail("store", errors.New("cannot create the store"), "")
+	}
 }
 
 // checkFullAccount returns what the check has said, and its result.
@@ -36,11 +39,28 @@ func TestAccountIsCheckedWheneverAFurtherMachineMayStart(t *testing.T) {
 	must.Get(s.checkFullAccount())
 
 	s.edit("first", "second")
-	_, err := s.checkFullAccount()
-	expectError(t, err, "no room for prod")
+	if said := must.Get(s.checkFullAccount()); !strings.Contains(said, "warning: ") || !strings.Contains(said, "no room for prod") {
+		t.Errorf("after a change of the root: got %q", said)
+	}
 
 	s.start("a2", "b2")
-	must.Get(s.checkFullAccount())
+	if said := must.Get(s.checkFullAccount()); said != "" {
+		t.Errorf("for a group that shrinks: got %q", said)
+	}
+
+	s.run.Image.RootHash = "next"
+	_, err := s.checkFullAccount()
+	expectError(t, err, "no room for prod")
+}
+
+func TestCreationOfTheStoreIsCheckedOnlyUntilItExists(t *testing.T) {
+	s := newScene(t)
+	if _, err := s.checkFullAccount(); err == nil || strings.Contains(err.Error(), "cannot create the store") {
+		t.Errorf("with a store: got %v", err)
+	}
+	s.account.notes = nil
+	_, err := s.checkFullAccount()
+	expectError(t, err, "cannot create the store")
 }
 
 func TestCheckNamesTheArgumentsThatItCannotRead(t *testing.T) {

@@ -36,7 +36,10 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
 	p := &driver{Provider: s, run: r, view: v, seen: seen}
-	p.terraform = &terraform{run: r, module: s.cloud.Name(), environment: s.cloud.Environment}
+	p.terraform = &terraform{run: r, module: s.cloud.Name()}
+	if s.cloud.Environment != nil {
+		p.terraform.environment = s.cloud.Environment(s.root)
+	}
 	p.wanted, err = p.target(seen.record, v)
 	if err != nil {
 		return platform.Listing{}, err
@@ -150,7 +153,7 @@ func (p *driver) checkNamesToReplace() error {
 func (p *driver) group() *platform.Group {
 	g := &platform.Group{Zones: p.account.Zones(), WasRebalanced: p.seen.Spread == p.wanted, FromRecord: p.seen.offline != nil,
 		ConfigMayChange: p.configMayChange(), Rollout: p.rollout, Check: p.check}
-	if p.seen.Schema == "" {
+	if p.lacksStore() {
 		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Create the store for Terraform's state.", Do: p.createStore})
 	}
 	if p.certificateIsDue(p.seen.record) {
@@ -170,6 +173,8 @@ func (p *driver) group() *platform.Group {
 	}
 	return g
 }
+
+func (p *driver) lacksStore() bool { return p.seen.Schema == "" }
 
 func (p *driver) configMayChange() bool {
 	return !p.wanted.Restore && p.seen.Applied.Inputs != p.wanted.Inputs
