@@ -122,9 +122,9 @@ func TestBootNetbootRefuses(t *testing.T) {
 		"another root hash":     {instead(nameOf(netboot.UnifiedKernel), otherHash), false, verityRefuses},
 		"another hash for iPXE": {instead("/"+netboot.ScriptName, otherHash), true, verityRefuses},
 		"a signature to be checked": {instead("/"+netboot.ScriptName, func([]byte) []byte {
-			// Debian's iPXE is built without imgverify, so the script fails.
+			// Debian's iPXE is built without imgverify, so the script fails. Only with UEFI does it write to the serial console.
 			return []byte("#!ipxe\nkernel " + nameOf(netboot.Kernel)[1:] + "\nimgverify x x.sig\nboot\n")
-		}), true, "imgverify: command not found"},
+		}), false, "imgverify: command not found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
