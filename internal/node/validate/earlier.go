@@ -35,6 +35,8 @@ func refusedByEarlier(content []byte, config *node.Config, schema hclfile.Schema
 	_, encodingErr := text.UTF8(content)
 	const plainText = "save the file as UTF-8, without no-break spaces"
 	switch {
+	case diagnostics.HasErrors() && !unknown.spellings: // Its nodes read this syntax, which only the parser here does not.
+		return nil
 	case diagnostics.HasErrors() && config.Server != nil: // its content has another syntax
 		e.refuse(hcl.Range{}, "the server block", "remove it")
 	case diagnostics.HasErrors():
