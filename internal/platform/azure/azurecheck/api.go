@@ -54,7 +54,6 @@ func harmless(r *http.Request, _ []byte) bool {
 // login gets a token from DefaultAzureCredential, and returns whose it is.
 func (c *checker) login(ctx context.Context) (string, error) {
 	options := policy.ClientOptions{Cloud: environments[c.Environment].login}
-	options.Transport = http.DefaultClient // Its errors name the proxy.
 	credential, err := azidentity.NewDefaultAzureCredential(&azidentity.DefaultAzureCredentialOptions{ClientOptions: options})
 	if err != nil {
 		return "", err
