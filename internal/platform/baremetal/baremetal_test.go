@@ -97,16 +97,18 @@ func TestNewInventoryHasEveryProtectionAndNoSecret(t *testing.T) {
 func TestSettingsThatDoNotFitTogetherAreRefused(t *testing.T) {
 	for want, answers := range map[string]map[string][]string{
 		"has no address after 192.0.2.254": {"node-address": {"192.0.2.253/24"}},
-		"or of the gateway":                {"gateway": {"192.0.2.12"}},
-		"do not fit together":              {"gateway": {"198.51.100.1"}},
+		"not of the gateway":               {"gateway": {"192.0.2.12"}},
+		"in none of the nodes' networks":   {"gateway": {"198.51.100.1"}},
 		"no time server":                   {"dns": nil},
-		"twice":                            {machineFlag: {"02:00:00:00:00:01@a.invalid", "02-00-00-00-00-01@b.invalid"}},
 	} {
 		s := settings()
 		maps.Copy(s.Answers, answers)
 		_, err := Platform{}.Draft(s)
 		requireError(t, err, want)
 	}
+	s := settings()
+	s.Answers[machineFlag] = []string{"02:00:00:00:00:01@a.invalid"}
+	requireError(t, fitsOtherMachines(s, "02-00-00-00-00-01@b.invalid"), "has the MAC address 02:00:00:00:00:01 already")
 }
 
 func TestHalfEditedInventoryIsRefused(t *testing.T) {
