@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab"
-	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
@@ -112,7 +111,7 @@ func newLabServeCommand() *cobra.Command {
 		Hidden: true,
 		Args:   oneDirectory,
 		RunE: func(c *cobra.Command, args []string) error {
-			return hypervisor.Lab(args[0]).Serve(c.Context(), slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil)))
+			return lab.Serve(c.Context(), args[0], slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil)))
 		},
 	}
 }

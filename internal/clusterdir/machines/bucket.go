@@ -28,7 +28,8 @@ const (
 // usualRegion is accepted by the stores that have no regions.
 const usualRegion = "us-east-1"
 
-func bucketQuestions() []clusterdir.Question {
+// BucketQuestions returns those of [Questions] that describe the bucket for the backups.
+func BucketQuestions() []clusterdir.Question {
 	hasStore := func(s clusterdir.Settings) bool { return s.Answer(storeFlag) != "" }
 	return []clusterdir.Question{
 		{Flag: storeFlag, Optional: true, Check: checkStore, Fits: checkResolvable,

@@ -43,7 +43,7 @@ func Questions() []clusterdir.Question {
 		{Flag: OperatorsFlag, Repeated: true, Clean: cleanPrefix, Check: checkNetwork, Default: operatorNetworks,
 			Usage:  "`NETWORK` of the computers of the administrators and the key holders",
 			Prompt: "Networks of the administrators and the key holders"},
-	}, bucketQuestions()...)
+	}, BucketQuestions()...)
 }
 
 func checkNodeAddress(value string) error {

@@ -19,7 +19,7 @@ type Containers struct{}
 func (Containers) Name() string { return control.Container }
 
 // Questions implements [clusterdir.Platform].
-func (Containers) Questions() []clusterdir.Question { return nil }
+func (Containers) Questions() []clusterdir.Question { return machines.BucketQuestions() }
 
 // Recognizes implements [clusterdir.Platform].
 func (Containers) Recognizes(dir clusterdir.Directory) bool {

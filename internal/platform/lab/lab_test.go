@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -52,7 +53,7 @@ func TestNodesAreNamedOnlyTogetherWithTheProxy(t *testing.T) {
 	}
 	must.NoError(t, os.Mkdir(dir.Path(stateDir), 0o700))
 	ended := make(chan error, 1)
-	go func() { ended <- s.machines.Serve(t.Context(), slog.New(slog.DiscardHandler)) }()
+	go func() { ended <- Serve(t.Context(), string(s.machines), slog.New(slog.DiscardHandler)) }()
 	eventually.True(t, "the lab names its nodes", time.Minute, func() bool {
 		location = must.Get(s.Locate(t.Context(), nil))
 		return len(location.Nodes) == 3
@@ -147,5 +148,17 @@ func TestLinkedStateIsNamedAndLeft(t *testing.T) {
 	must.NoError(t, os.Mkdir(dir.Path(stateDir), 0o700))
 	if got := l.LinkedState(); got != "" {
 		t.Errorf("a folder leads to %q", got)
+	}
+}
+
+func TestMachinesReachOnlyThePortsThatTheirFileNames(t *testing.T) {
+	dir := newDirectoryOf(t, Containers{})
+	egress := `egress = ["host.lab:5432", "10.0.2.3:636", "db.example.net:3306", "10.0.2.0/24:22", "10.0.2.3"]`
+	content := must.Get(os.ReadFile(dir.Path(containersFile)))
+	write(t, dir, containersFile, regexp.MustCompile(`(?m)^ *egress += \[\]`).ReplaceAll(content, []byte(egress)))
+	for port, want := range map[uint16]bool{5432: true, 636: true, 3306: false, 22: false, 80: false} {
+		if got := must.Get(namesHostPort(dir, port)); got != want {
+			t.Errorf("port %d: got %t, want %t", port, got, want)
+		}
 	}
 }

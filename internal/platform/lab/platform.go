@@ -5,6 +5,7 @@ package lab
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"os"
 
@@ -31,7 +32,7 @@ type Platform struct{}
 func (Platform) Name() string { return "lab" }
 
 // Questions implements [clusterdir.Platform].
-func (Platform) Questions() []clusterdir.Question { return nil }
+func (Platform) Questions() []clusterdir.Question { return machines.BucketQuestions() }
 
 // Recognizes implements [clusterdir.Platform].
 func (Platform) Recognizes(dir clusterdir.Directory) bool {
@@ -40,6 +41,7 @@ func (Platform) Recognizes(dir clusterdir.Directory) bool {
 }
 
 const comment = `# The lab's network is isolated. Machines have addresses in %s, and this computer appears as %s.
+# They reach only those ports of this computer that this file names, as in egress = ["` + network.HostName + `:5432"].
 # All that the machines store is in ` + stateDir + `, so the lab is no place for real secrets.
 
 `
@@ -75,14 +77,15 @@ func draft(s clusterdir.Settings, layout machines.Layout, atGateway ...string) (
 	layout.Image.SignedSeeds = true
 	first := netip.PrefixFrom(network.Machines.Addr().Next(), network.Subnet.Bits())
 	gateway := []string{network.Gateway.String()}
-	s.Answers = map[string][]string{
-		machines.AddressFlag:   {first.String()},
-		machines.ClientsFlag:   {network.Subnet.String()},
-		machines.OperatorsFlag: gateway,
-	}
+	answers := map[string][]string{}
+	maps.Copy(answers, s.Answers)
+	answers[machines.AddressFlag] = []string{first.String()}
+	answers[machines.ClientsFlag] = []string{network.Subnet.String()}
+	answers[machines.OperatorsFlag] = gateway
 	for _, flag := range atGateway {
-		s.Answers[flag] = gateway
+		answers[flag] = gateway
 	}
+	s.Answers = answers
 	layout.Top = fmt.Sprintf(comment, network.Machines, network.Gateway) + vm.DiskSetting
 	layout.HasDHCP = true
 	for i := range s.Nodes {

@@ -18,10 +18,12 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
+func noPort(uint16) bool { return false }
+
 // serve runs a lab without machines in this process.
 func serve(t *testing.T, l Lab) (proxy string, ended <-chan error) {
 	result := make(chan error, 1)
-	go func() { result <- l.Serve(t.Context(), slog.New(slog.DiscardHandler)) }()
+	go func() { result <- l.Serve(t.Context(), slog.New(slog.DiscardHandler), noPort) }()
 	eventually.True(t, "the lab answers", time.Minute, func() bool {
 		proxy = must.Get(l.Status(t.Context())).Proxy
 		return proxy != ""
@@ -41,7 +43,7 @@ func TestLabReturnsAfterACrashWithItsProxyAndRunsOnlyOnce(t *testing.T) {
 	if proxy != "http://127.0.0.1:"+port {
 		t.Errorf("the proxy is %s, and had the port %s", proxy, port)
 	}
-	if err := l.Serve(t.Context(), slog.New(slog.DiscardHandler)); !errors.Is(err, syscall.EWOULDBLOCK) {
+	if err := l.Serve(t.Context(), slog.New(slog.DiscardHandler), noPort); !errors.Is(err, syscall.EWOULDBLOCK) {
 		t.Errorf("a second process: %v", err)
 	}
 	must.NoError(t, l.Stop(t.Context()))

@@ -31,8 +31,9 @@ type server struct {
 	machines map[string]*power
 }
 
-// Serve runs the lab until [Lab.Stop] is called, the context ends, or the directory is deleted.
-func (l Lab) Serve(ctx context.Context, log *slog.Logger) error {
+// Serve runs the lab until [Lab.Stop] is called, the context ends, or the directory is deleted. isExposed says which
+// ports of this computer the machines may reach.
+func (l Lab) Serve(ctx context.Context, log *slog.Logger, isExposed func(port uint16) bool) error {
 	lock, err := l.lock()
 	if err != nil {
 		return err
@@ -44,6 +45,7 @@ func (l Lab) Serve(ctx context.Context, log *slog.Logger) error {
 		return err
 	}
 	defer s.network.Close()
+	s.network.ExposeWhen(isExposed)
 	if err := s.startProxy(); err != nil {
 		return err
 	}

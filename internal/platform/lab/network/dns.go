@@ -84,7 +84,7 @@ func (n *Network) respond(query *dns.Msg) *dns.Msg {
 // resolve returns the address of a name, which is in lower case and ends in a dot.
 func (n *Network) resolve(name string) (netip.Addr, bool) {
 	switch {
-	case name == "host."+Domain+".":
+	case name == HostName+".":
 		return Host, true
 	case name == "gateway."+Domain+".", name == timePool, strings.HasSuffix(name, "."+timePool):
 		return Gateway, true

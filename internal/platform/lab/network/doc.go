@@ -1,8 +1,8 @@
 // Package network is an Ethernet segment inside one process: no root, no bridge, no route to anywhere else.
 //
 // Machines are connected by a stream of frames, the protocol of QEMU's `-netdev stream`. One virtual host on the segment provides DHCP, DNS and
-// NTP, and forwards connections: [Network.Forward] from the loopback of the real host to a machine, [Network.Expose] from the segment to one
-// service of the real host. Packets to any other destination are dropped.
+// NTP, and forwards connections: [Network.Forward] from the loopback of the real host to a machine, [Network.Expose] and [Network.ExposeWhen]
+// from the segment to services of the real host. Packets to any other destination are dropped.
 //
 // [Network.Plug] makes a network namespace of the real host a member of the segment.
 //

@@ -18,7 +18,7 @@ var (
 	Subnet = netip.MustParsePrefix("10.0.2.0/24")
 	// Gateway is the DHCP, DNS and NTP server. Forwarded connections come from it.
 	Gateway = netip.MustParseAddr("10.0.2.2")
-	// Host, host.lab, is the address of exposed services.
+	// Host is the address of exposed services.
 	Host = netip.MustParseAddr("10.0.2.3")
 	// Machines is the address range for machines.
 	Machines = netip.MustParsePrefix("10.0.2.64/26")
@@ -26,6 +26,9 @@ var (
 
 // Domain of all names on the segment.
 const Domain = "lab"
+
+// HostName is the name of [Host].
+const HostName = "host." + Domain
 
 // Service is the name of the SRV records that list the machines.
 const Service = "_vault._tcp." + Domain

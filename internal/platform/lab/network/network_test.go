@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -27,6 +28,8 @@ import (
 	"gvisor.dev/gvisor/pkg/tcpip/stack"
 	"gvisor.dev/gvisor/pkg/tcpip/transport/tcp"
 	"gvisor.dev/gvisor/pkg/tcpip/transport/udp"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func newNetwork(t *testing.T) *Network {
@@ -432,6 +435,33 @@ func TestExpose(t *testing.T) {
 	if got, err := converse(conn, []byte("token")); err != nil || string(got) != "token" {
 		t.Errorf("%q, %v", got, err)
 	}
+}
+
+func TestExposeWhenAsksAtEachConnection(t *testing.T) {
+	n := newNetwork(t)
+	var exposed atomic.Uint32
+	n.ExposeWhen(func(port uint16) bool { return uint32(port) == exposed.Load() })
+	g := newGuest(t, n, "node-1")
+	service := must.Get(net.Listen("tcp", "127.0.0.1:0"))
+	t.Cleanup(func() { service.Close() })
+	go echo(service)
+	port := netip.MustParseAddrPort(service.Addr().String()).Port()
+	requireRefusal := func(what string, to netip.Addr) {
+		t.Helper()
+		if _, err := g.dial(t.Context(), netip.AddrPortFrom(to, port)); err == nil {
+			t.Errorf("the machine has connected to %s", what)
+		}
+	}
+
+	requireRefusal("a port that is not exposed", Host)
+	exposed.Store(uint32(port))
+	conn := must.Get(g.dial(t.Context(), netip.AddrPortFrom(Host, port)))
+	if got, err := converse(conn, []byte("hello")); err != nil || string(got) != "hello" {
+		t.Errorf("%q, %v", got, err)
+	}
+	requireRefusal("the gateway", Gateway)
+	service.Close()
+	requireRefusal("a port on which nothing listens", Host)
 }
 
 // Machines cannot connect to services of the real host that are not exposed, nor to any outside address.
