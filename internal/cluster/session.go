@@ -177,8 +177,11 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 	})
 	if err != nil {
 		s.wait = s.retryAt(err, loginInterval)
-		return hints.With(fmt.Errorf("cannot log in by certificate at auth/%s as %s: %s", mount, auth.Role, vault.Reason(err)),
-			"the role has to exist, with the CA and the names of this node's certificate: docs/guides/members.md")
+		failure := fmt.Errorf("cannot log in by certificate at auth/%s as %s: %s", mount, auth.Role, vault.Reason(err))
+		if hasAnswered := vault.StatusCode(err) != 0; !hasAnswered {
+			return hints.With(failure, "check that the server runs, and that its machine is not overloaded")
+		}
+		return hints.With(failure, "the role has to exist, with the CA and the names of this node's certificate: docs/guides/members.md")
 	}
 	if response.Auth.Token == "" {
 		return fmt.Errorf("cannot log in by certificate at auth/%s: the response has no token", mount)

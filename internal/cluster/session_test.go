@@ -50,3 +50,20 @@ func TestLoginThatHasTimedOutIsNotRepeatedAtOnce(t *testing.T) {
 		t.Errorf("got %v and then %v, want the same error twice", first, second)
 	}
 }
+
+func TestOnlyARefusedLoginBlamesTheRole(t *testing.T) {
+	for status, blames := range map[int]bool{http.StatusBadRequest: true, http.StatusForbidden: true, http.StatusInternalServerError: true, 0: false} {
+		session, _ := loginSession(t)
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if status == 0 {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(status)
+		}))
+		err := session.Keep(t.Context(), vault.Over(&http.Transport{}, server.URL, time.Minute))
+		server.Close()
+		if err == nil || strings.Contains(err.Error(), "the role has to exist") != blames {
+			t.Errorf("status %d: %v", status, err)
+		}
+	}
+}
