@@ -36,6 +36,12 @@ type user struct {
 
 // newUser installs the programs, and writes the directory try.
 func newUser(t testing.TB, home, flags string) *user {
+	u := install(t, home)
+	u.writeDirectory(flags)
+	return u
+}
+
+func install(t testing.TB, home string) *user {
 	w := plugintest.New(t)
 	bin := filepath.Join(home, "bin")
 	must.NoError(t, os.Mkdir(bin, 0o755))
@@ -43,20 +49,30 @@ func newUser(t testing.TB, home, flags string) *user {
 	for name, program := range map[string]string{"imagebuild": w.Plugin, "hostcheck": w.Hostcheck, "vault": servertest.Program(t)} {
 		must.NoError(t, exec.Command("cp", program, filepath.Join(bin, name)).Run())
 	}
-	u := &user{t: t, home: home,
+	return &user{t: t, home: home,
 		environment: []string{"HOME=" + home, "PATH=" + bin + ":/usr/bin:/bin", "STRONGROOM_CACHE=" + must.Get(image.UserCache())}}
+}
+
+func (u *user) writeDirectory(flags string) {
 	u.types("imagebuild init try --server-binary bin/vault --server "+servertest.Product().ID+" "+flags, "imagebuild up try")
-	t.Cleanup(func() {
-		if t.Failed() {
+	u.t.Cleanup(func() {
+		if u.t.Failed() {
 			u.types("tail -n 60 try/lab.state/lab.log try/lab.state/*/console.log || true")
 		}
 		u.types("imagebuild lab remove try --yes; test ! -e try/lab.state")
 	})
-	return u
 }
 
 // types runs a script, which must succeed and print some texts.
 func (u *user) types(script string, texts ...string) string {
+	u.t.Helper()
+	output, err := u.run(script)
+	must.NoError(u.t, err)
+	u.requireTexts(output, texts)
+	return output
+}
+
+func (u *user) run(script string) (string, error) {
 	u.t.Helper()
 	argv := slices.Concat(u.wrapper, []string{"sh", "-ec", script})
 	shell := exec.Command(argv[0], argv[1:]...)
@@ -65,13 +81,16 @@ func (u *user) types(script string, texts ...string) string {
 	began := time.Now()
 	output, err := shell.CombinedOutput()
 	u.t.Logf("$ %s\n%s(%s)", script, output, time.Since(began).Round(time.Second))
-	must.NoError(u.t, err)
+	return string(output), err
+}
+
+func (u *user) requireTexts(output string, texts []string) {
+	u.t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(string(output), text) {
+		if !strings.Contains(output, text) {
 			u.t.Fatalf("the command has not printed %q", text)
 		}
 	}
-	return string(output)
 }
 
 func (u *user) start() {
