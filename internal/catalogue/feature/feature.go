@@ -13,6 +13,8 @@ const (
 	SecretStore Level = 4 // nodes move their credentials from the seed to the data partition
 	StoreCA     Level = 5 // an object store can have a private CA
 
+	ClientListener Level = 5 // a listener can have a certificate of the company's CA
+
 	// Current is the level of the images that this program bakes.
 	Current = StoreCA
 )

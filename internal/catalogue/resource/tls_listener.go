@@ -21,6 +21,9 @@ import (
 
 // TLSListener contains requirements for all TLS listeners in the server's configuration, checked by TLS handshakes over loopback. Several
 // resources can check different aspects of a listener and share its handshakes.
+//
+// The listener of the block client_listener in node.hcl has a certificate of another CA for other names, so trusted, names, valid
+// and days_left do not apply to it. hostcheck configure checks that certificate, and the list of what expires contains its date.
 type TLSListener struct {
 	Config      string `yaml:"config" json:"config"`           // the path of the server's configuration
 	Authorities string `yaml:"authorities" json:"authorities"` // the path of the trusted CAs in PEM format
@@ -99,6 +102,7 @@ func (t *TLSListener) Verify(ctx context.Context, h host.Host, stage control.Sta
 		o.check(t.Config, "a listener", "none", false)
 		return o.out
 	}
+	clients, hasClients := serverconfig.ClientListener(t.Config, settings)
 	for _, address := range addresses {
 		seen, err := h.TLSListener(ctx, address, t.Authorities)
 		if err != nil {
@@ -111,9 +115,23 @@ func (t *TLSListener) Verify(ctx context.Context, h host.Host, stage control.Sta
 				seen.Health = verifyAdmission(o, l, source, seen.Health)
 			}
 		}
-		t.verifyListener(o, settings, source, seen)
+		required := t
+		if hasClients && clients.Local() == address {
+			required = t.forClients()
+		}
+		required.verifyListener(o, settings, source, seen)
 	}
 	return o.out
+}
+
+// forClients returns the requirements without those for the node's own certificate.
+func (t *TLSListener) forClients() *TLSListener {
+	rest := *t
+	rest.Trusted = false
+	rest.Names = nil
+	rest.Valid = false
+	rest.DaysLeft = 0
+	return &rest
 }
 
 // verifyAdmission checks that a listener which is only for clients with a certificate, or for proxies, has turned the

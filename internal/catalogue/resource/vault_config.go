@@ -31,7 +31,8 @@ type VaultConfig struct {
 	Name string `yaml:"name" json:"name"` // a name that is unique for the path
 	// Also lists further files and directories, if the server is started with several -config arguments.
 	Also []string `yaml:"also" json:"also,omitempty"`
-	// Require maps required settings to their values.
+	// Require maps required settings to their values. The listener of the block client_listener in node.hcl has files of its
+	// own, so a value for tls_cert_file or tls_key_file does not apply to it.
 	Require map[string]string `yaml:"require" json:"require,omitempty"`
 	// Match maps required settings to a regular expression for the whole value.
 	Match map[string]string `yaml:"match" json:"match,omitempty"`
@@ -163,7 +164,7 @@ func (v *VaultConfig) compareAll(o *observe, found *config.Settings, stated map[
 	for _, name := range slices.Sorted(maps.Keys(stated)) {
 		var got []string
 		want, ok := stated[name], true
-		values := found.Values(name)
+		values := v.withoutClientListener(found, name)
 		for _, g := range values {
 			if g.Ignored {
 				got, ok = append(got, "ignored, because the name is not in lower case"), false
@@ -176,6 +177,22 @@ func (v *VaultConfig) compareAll(o *observe, found *config.Settings, stated map[
 		}
 		o.check(v.Path+" "+name, prefix+want, strings.Join(got, ", "), ok)
 	}
+}
+
+// withoutClientListener returns the values of a setting, except the two files of the listener for clients.
+func (v *VaultConfig) withoutClientListener(found *config.Settings, name string) []config.Value {
+	values := found.Values(name)
+	key, isOfListener := strings.CutPrefix(name, "listener.tcp.")
+	isFile := key == "tls_cert_file" || key == "tls_key_file"
+	if !isOfListener || !isFile {
+		return values
+	}
+	clients, exists := serverconfig.ClientListener(v.Path, found)
+	if !exists {
+		return values
+	}
+	own := slices.Index(values, config.Value{Text: clients.Texts(key)[0]})
+	return slices.Delete(slices.Clone(values), own, own+1)
 }
 
 // verifyAlone looks for other files that the server would merge if it were started with the directory, and for settings that override another one

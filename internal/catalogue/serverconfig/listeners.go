@@ -2,8 +2,10 @@ package serverconfig
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -27,6 +29,32 @@ func Listeners(settings *config.Settings) []Listener {
 		out = append(out, l)
 	}
 	return out
+}
+
+// SettingsDirectory contains the files that the configuration refers to, except those of the node's own TLS and of its seal.
+func SettingsDirectory(p server.Product) string { return p.Run + "/settings" }
+
+// The files in [SettingsDirectory] of the block client_listener in node.hcl. The agent may not read the key.
+const (
+	ClientsCertFile = "client-listener.pem"
+	ClientsKeyFile  = "client-listener.secret"
+)
+
+// ClientListener returns the listener of the block client_listener in a node's configuration at a path. That is a further
+// listener with exactly these two files. The first listener is the API's, which always has the node's certificate.
+func ClientListener(path string, settings *config.Settings) (_ Listener, found bool) {
+	at := slices.IndexFunc(server.Products, func(p server.Product) bool { return p.Config == path })
+	if at < 0 {
+		return Listener{}, false
+	}
+	directory := SettingsDirectory(server.Products[at]) + "/"
+	for i, l := range Listeners(settings) {
+		hasFiles := l.text("tls_cert_file") == directory+ClientsCertFile && l.text("tls_key_file") == directory+ClientsKeyFile
+		if i > 0 && hasFiles {
+			return l, true
+		}
+	}
+	return Listener{}, false
 }
 
 // ParseAddress parses the address of a listener. The result is invalid unless the text has an IP address, or no host.

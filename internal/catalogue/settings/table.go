@@ -95,7 +95,7 @@ func topLevel() []Setting {
 }
 
 func listener() []Setting {
-	const certificate = "remove it; the tls block of node.hcl says where the certificate and its key come from"
+	const certificate = "remove it; the tls block of node.hcl, or its client_listener block, says where the certificate and its key come from"
 	const members = "joins and rollouts need complete answers from the API's listener"
 	const cors = "the server ignores it here, and an origin could read its answers"
 	request := func(name, server string, t Type, limit string) Setting {
