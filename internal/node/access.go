@@ -33,8 +33,12 @@ func (a Access) loopback(host int) netip.AddrPort {
 // restricts reports whether the API's listener would turn hostcheck or a joining server away. The server's request to
 // the leader can present a certificate, but cannot send a header. No PROXY behaviour requires one, though.
 func (c *Config) restricts(api Listener) bool {
-	return api.RequiresClientCert || api.RequiresForwardedFor || api.ProxyBehavior == denyUnauthorized ||
-		api.IgnoresClientCerts && (c.Auth != nil || c.Bootstrap != nil || c.TLS.ClusterIssuer() != nil)
+	logsInByCertificate := c.Auth != nil || c.Bootstrap != nil || c.TLS.ClusterIssuer() != nil
+	return api.turnsClientsAway() || api.IgnoresClientCerts && logsInByCertificate
+}
+
+func (l Listener) turnsClientsAway() bool {
+	return l.RequiresClientCert || l.RequiresForwardedFor || l.ProxyBehavior == denyUnauthorized
 }
 
 const denyUnauthorized = "deny_unauthorized"
@@ -47,10 +51,10 @@ type OpenListener struct {
 	Cluster netip.AddrPort
 }
 
-// OpenListeners returns the listeners of the server block, followed by those of [Access]. caFile is the path of the
+// OpenListeners returns [Config.Listeners], followed by those of [Access]. caFile is the path of the
 // cluster's CA certificates.
 func (c *Config) OpenListeners(apiPort, clusterPort int, caFile string) []OpenListener {
-	listeners := c.Server.Listeners(apiPort)
+	listeners := c.Listeners(apiPort)
 	if api := listeners[0]; c.Access.Restricted {
 		members := api.unrestricted(netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(c.Access.MemberPort)))
 		if api.RequiresClientCert { // cluster_peers may be a whole subnet

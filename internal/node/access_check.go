@@ -27,11 +27,15 @@ func (c *Config) checkAccess(file *hclfile.Block, image Image) {
 		c.Join.Port = api
 	}
 	c.Access.MemberPort = port("member_port", 0)
-	if !file.Block("server").Valid() {
+	if !hasValidListeners(file) {
 		return
 	}
-	listeners := c.Server.Listeners(api)
+	listeners := c.Listeners(api)
 	fail := func(l Listener, hint, format string, args ...any) {
+		if l.Settings == nil {
+			file.Fail(file.Block("client_listener").Key("port"), hint, "client_listener "+format, args...)
+			return
+		}
 		file.Fail(file.Line(l.Settings.Line), hint, "server: listener %s "+format, append([]any{l.Address}, args...)...)
 	}
 	taken := map[int]string{
@@ -59,6 +63,9 @@ func (c *Config) checkAccess(file *hclfile.Block, image Image) {
 		case n < 1024 && (n != 443 || bounds.Parameters != nil):
 			fail(l, "for port 443, bake the image with api_port = 443; otherwise choose a port above 1023",
 				"has a privileged port, which the server may not open")
+		case l.Settings == nil && listeners[0].turnsClientsAway():
+			fail(l, "add a listener with the address 0.0.0.0:"+strconv.Itoa(n)+" to the server block, with or without those settings",
+				"would admit the clients that the API's listener turns away")
 		case l.ProxyBehavior == denyUnauthorized && !from.IsLoopback() && !l.Proxies.contains(from):
 			fail(l, "listen on 0.0.0.0, or add "+from.String()+" to proxy_protocol_authorized_addrs",
 				"would turn away the TLS checks of hostcheck")
@@ -69,6 +76,13 @@ func (c *Config) checkAccess(file *hclfile.Block, image Image) {
 		fail(listeners[0], "remove the setting, or add a listener without it for them",
 			"has tls_disable_client_certs, but after the bootstrap the administrators can log in only with a certificate")
 	}
+}
+
+// hasValidListeners reports whether a block describes listeners, and none of those blocks has an error.
+func hasValidListeners(file *hclfile.Block) bool {
+	blocks := slices.Concat(file.Blocks("server"), file.Blocks("client_listener"))
+	isInvalid := func(b *hclfile.Block) bool { return !b.Valid() }
+	return len(blocks) > 0 && !slices.ContainsFunc(blocks, isInvalid)
 }
 
 // checkReach checks the destinations in the server block.

@@ -35,6 +35,8 @@ type Config struct {
 	Firewall   Firewall  `hcl:"firewall,block"`
 
 	Network *netconf.Network `hcl:"network,block"` // nil: every port uses DHCP
+
+	ClientListener *ClientListener `hcl:"client_listener,block"` // nil: all listeners have the node's certificate
 }
 
 // Cluster is the cluster block.
@@ -113,6 +115,8 @@ func (c *Config) check(file *hclfile.Block, image Image) {
 	ifValid(file.Block("license"), func(at *hclfile.Block) { c.License.check(at, image) })
 	ifValid(file.Block("tls"), c.TLS.check)
 	ifValid(file.Block("tls"), func(*hclfile.Block) { c.checkFirstCertificate(file) })
+	ifValid(file.Block("client_listener"), c.ClientListener.check)
+	ifValid(file.Block("client_listener"), c.checkClientsCA)
 	ifValid(file.Block("telemetry"), c.Telemetry.check)
 	ifValid(file.Block("recovery"), c.Recovery.check)
 	ifValid(file.Block("operator"), c.Operator.check)

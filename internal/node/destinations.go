@@ -66,6 +66,9 @@ func (c *Config) Destinations(zone string) []Destination {
 		}
 		for _, d := range block.destinations(zone) {
 			d.Key = key
+			if acme, isACME := value.(ACMEIssuer); isACME && acme.ForClients {
+				d.CAFrom = c.ClientListener.CA
+			}
 			if d.Proxied = c.proxied(block, d); d.Host != "" && !slices.Contains(found, d) {
 				found = append(found, d)
 			}

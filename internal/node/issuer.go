@@ -65,7 +65,14 @@ type ACMEIssuer struct {
 	// EABKeyID and EABKey bind the node's account to one that the authority knows (external account binding).
 	EABKeyID Reference `hcl:"eab_key_id,optional" format:"secret"`
 	EABKey   Reference `hcl:"eab_key,optional" format:"secret"`
+	// AccountKey makes all nodes and all boots use one account. Without it, each boot creates its own.
+	AccountKey Reference `hcl:"account_key,optional" format:"secret"`
+
+	// ForClients says that the block belongs to the [ClientListener], whose names lead to all nodes.
+	ForClients bool
 }
+
+func (i *ACMEIssuer) check(at *hclfile.Block) { checkTogether(at, "eab_key_id", "eab_key") }
 
 // Reference is the location of the certificate in messages.
 func (i *Issuer) Reference() Reference {
@@ -89,7 +96,7 @@ func issuerAuthKinds() []hclfile.Schema {
 func (i *Issuer) check(at *hclfile.Block) {
 	switch {
 	case i.ACME != nil:
-		checkTogether(at, "eab_key_id", "eab_key")
+		i.ACME.check(at)
 	case i.Vault != nil:
 		auth := i.Vault.Auth
 		checkWithCloud(at.Block("auth"), all.Providers().Logins().Find(auth.Method).Block, auth.Options)

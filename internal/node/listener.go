@@ -20,11 +20,14 @@ func ListenerLimits(uploadTimeout string) map[string]string {
 	return map[string]string{"http_read_timeout": uploadTimeout}
 }
 
-// Listener is a TCP listener of the server. All of them use TLS with the node's certificate.
+// Listener is a TCP listener of the server. All of them use TLS.
 type Listener struct {
 	Address netip.AddrPort // that of the API's listener is [::] with the image's api_port
 	// Settings are what the server block says about the listener, with their lines; nil: nothing.
 	Settings *settings.Block
+
+	// ForClients means that it has the certificate of the [ClientListener], and not the node's.
+	ForClients bool
 
 	RequiresClientCert bool
 	IgnoresClientCerts bool      // tls_disable_client_certs
@@ -38,7 +41,23 @@ type Listener struct {
 	RequiresForwardedFor bool
 }
 
-// Listeners returns the listeners of a node: first the API's, which always exists, and then the further ones.
+// Listeners returns those of the server block, and that of [ClientListener] unless the server block has its port.
+func (c *Config) Listeners(apiPort int) []Listener {
+	all := c.Server.Listeners(apiPort)
+	if c.ClientListener == nil {
+		return all
+	}
+	port := uint16(c.ClientListener.Port)
+	for i := 1; i < len(all); i++ {
+		if all[i].Address.Port() == port {
+			all[i].ForClients = true
+			return all
+		}
+	}
+	return append(all, Listener{Address: netip.AddrPortFrom(netip.IPv6Unspecified(), port), ForClients: true})
+}
+
+// Listeners returns the listeners of the block: first the API's, which always exists, and then the further ones.
 func (s *Server) Listeners(apiPort int) []Listener {
 	all := []Listener{{Address: netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(apiPort))}}
 	for _, b := range s.Top().All(settings.Listener) {

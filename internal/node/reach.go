@@ -34,9 +34,15 @@ func (c *Config) checkReach(file *hclfile.Block) {
 			egress.hostAndPort(at.Key("endpoint"), seal.Options["endpoint"])
 		}
 	}
+	acmeServers := list("acme_servers", c.Firewall.ACMEServers)
 	ifPresent(file.Block("tls"), func(at *hclfile.Block) {
 		if issuer := c.TLS.Issuer; issuer != nil {
-			issuer.checkReach(at.Block("issuer"), egress, list("acme_servers", c.Firewall.ACMEServers))
+			issuer.checkReach(at.Block("issuer"), egress, acmeServers)
+		}
+	})
+	ifPresent(file.Block("client_listener"), func(at *hclfile.Block) {
+		if acme := c.ClientListener.ACME; acme != nil {
+			(&Issuer{ACME: acme}).checkReach(at.Block("acme"), egress, acmeServers)
 		}
 	})
 	ifPresent(file.Block("recovery"), func(at *hclfile.Block) {

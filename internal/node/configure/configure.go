@@ -50,6 +50,8 @@ type Options struct {
 	// Run sets these during a reload.
 	trial    *Trial
 	previous *previous
+	// Renew sets this.
+	renewing bool
 }
 
 // Run configures the node. It is idempotent.
@@ -113,8 +115,8 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if err := errors.Join(setupErr, pluginErr, err); err != nil {
 		return nil, err
 	}
-	if in.notRenewed != nil {
-		o.Log.ErrorContext(ctx, in.notRenewed.Error())
+	if problem := errors.Join(in.notRenewed, in.listenerErr); problem != nil {
+		o.Log.ErrorContext(ctx, problem.Error())
 	}
 	if err := o.checkTLS(ctx, in.material, own.api); err != nil {
 		return nil, err

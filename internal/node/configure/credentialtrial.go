@@ -165,6 +165,18 @@ func (o Options) noteUsed(tried source.Document) {
 	}
 	isUnused := func(name string) bool { return !refersTo(config, name) }
 	o.trial.Used = slices.DeleteFunc(slices.Clone(o.trial.Differing), isUnused)
+	if l := config.ClientListener; l != nil && l.ACME == nil {
+		o.trial.Checked = l.Credentials()
+	}
+}
+
+// CheckedCredentials returns the credentials of the listener for clients, for which [Run] refuses a wrong value.
+func (t *Trial) CheckedCredentials() []string {
+	recorded, _ := readJSON[Trial](t.root, trialPath)
+	if recorded == nil {
+		return nil
+	}
+	return recorded.Checked
 }
 
 // publishedBefore returns nil if this trial has not published anything.

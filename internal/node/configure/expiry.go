@@ -15,9 +15,11 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
+	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -86,7 +88,7 @@ func (l *lister) list(ctx context.Context, document source.Document) []expiry.En
 		if u.Seal != nil && u.Seal.Disabled {
 			name = "disabled-" + name
 		}
-		if slices.Contains(undatedKeys, u.Key) || slices.Contains(sources[name], u.From) {
+		if slices.Contains(undatedKeys, u.Key) || u.Key == expiry.ClientListenerName || slices.Contains(sources[name], u.From) {
 			continue
 		}
 		sources[name] = append(sources[name], u.From)
@@ -95,7 +97,7 @@ func (l *lister) list(ctx context.Context, document source.Document) []expiry.En
 		}
 		entries = append(entries, l.entries(ctx, name, u)...)
 	}
-	return slices.Concat(entries, l.storeCAs(), l.imageCA(), l.holdersKeys())
+	return slices.Concat(entries, l.clientListenerEntries(), l.storeCAs(), l.imageCA(), l.holdersKeys())
 }
 
 func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.Entry {
@@ -171,7 +173,7 @@ func certificatesBesideKey(content []byte) ([]*x509.Certificate, error) {
 // issuedEntries describes a certificate that the node renews, and its issuers, which it does not.
 func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Entry {
 	e.Renews = true
-	e.Remedy = "`imagebuild node logs hostcheck-renew` shows why the issuer does not renew it"
+	e.Remedy = renewalRemedy
 	issuerRemedy := "renew this CA at the issuer"
 	if l.config.TLS.ClusterIssuer() != nil {
 		e.Remedy = "run `imagebuild certificate renew`, or `imagebuild certificate sign` if it has expired"
@@ -192,6 +194,32 @@ func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Ent
 		}
 	}
 	return entries
+}
+
+// clientListenerEntries describes the certificate that the listener presents, wherever it comes from.
+func (l *lister) clientListenerEntries() []expiry.Entry {
+	block := l.config.ClientListener
+	if block == nil {
+		return nil
+	}
+	e := expiry.Entry{Kind: expiry.Certificate, Name: expiry.ClientListenerName,
+		Remedy: "replace its files in the cluster's directory and run `imagebuild up`; without a directory, " + replaceRemedy}
+	chain, err := certificates.Parse(l.file(render.SettingsDirectory(l.Server) + "/" + serverconfig.ClientsCertFile))
+	if err != nil {
+		return []expiry.Entry{e.ExpiryUnknown("no certificate is in use")}
+	}
+	if isNodesOwn := len(l.chain) > 0 && chain[0].Equal(l.chain[0]); isNodesOwn {
+		e.Remedy = "it is the node's own certificate, which clients refuse; `imagebuild node reload` tries again to get theirs, and shows why it cannot"
+		e = e.Until(chain[0].NotBefore, chain[0].NotAfter)
+		e.WarningAt = chain[0].NotBefore
+		e.CriticalAt = chain[0].NotBefore
+		return []expiry.Entry{e}
+	}
+	if block.ACME != nil {
+		e.Renews = true
+		e.Remedy = renewalRemedy
+	}
+	return e.Chain(chain, nil, nil)
 }
 
 func (l *lister) usesFallback(ctx context.Context) bool {

@@ -25,6 +25,7 @@ const (
 
 	replaceRemedy = "replace it at its source and run `imagebuild node reload`; " +
 		"for a credential, run `imagebuild node reload --credential NAME=FILE`"
+	renewalRemedy = "`imagebuild node logs hostcheck-renew` shows why the issuer does not renew it"
 
 	notAskedYet = "the next renewal asks its server, within an hour"
 	opaque      = "only its provider knows whether it expires"
@@ -45,6 +46,9 @@ var datedKeys = map[string]datedKey{
 	"telemetry.client_ca": {kind: expiry.CA, copy: (*lister).scrapersCA},
 	"telemetry.otlp_ca":   {kind: expiry.CA, copy: (*lister).collectorCA},
 
+	expiry.ClientListenerName: {kind: expiry.Certificate}, // see clientListenerEntries
+	"client_listener.ca":      {kind: expiry.CA},
+
 	"seal.ca":            {kind: expiry.CA, copy: (*lister).sealFile, readAtStart: true},
 	"seal.ca_cert":       {kind: expiry.CA, copy: (*lister).sealFile, readAtStart: true},
 	"seal.client_cert":   {kind: expiry.Certificate, copy: (*lister).sealFile, readAtStart: true},
@@ -59,18 +63,21 @@ var datedKeys = map[string]datedKey{
 	consulKeys + "tls_cert_file": {kind: expiry.Certificate, copy: (*lister).settingFile},
 	consulKeys + "token":         {kind: expiry.Token, unknown: notAskedYet},
 
-	expiry.LicenseName:            {kind: expiry.License, unknown: "the server has not reported it"},
-	expiry.SnapshotTokenName:      {kind: expiry.Token, unknown: "the next run of the backup asks the server"},
-	"snapshot.sink.session_token": {kind: expiry.Token, unknown: opaque},
-	"tls.issuer.acme.eab_key":     {kind: expiry.Secret, unknown: opaque},
-	"proxy.credentials":           {kind: expiry.Secret, unknown: opaque},
+	expiry.LicenseName:             {kind: expiry.License, unknown: "the server has not reported it"},
+	expiry.SnapshotTokenName:       {kind: expiry.Token, unknown: "the next run of the backup asks the server"},
+	"snapshot.sink.session_token":  {kind: expiry.Token, unknown: opaque},
+	"tls.issuer.acme.eab_key":      {kind: expiry.Secret, unknown: opaque},
+	"client_listener.acme.eab_key": {kind: expiry.Secret, unknown: opaque},
+	"proxy.credentials":            {kind: expiry.Secret, unknown: opaque},
 }
 
 var undatedKeys = []string{
 	// A private key ends with its certificate.
 	"tls.key", "tls.client_key", "tls.fallback.key", "seal.client_key", consulKeys + "tls_key_file",
+	"client_listener.key",
 	// These have no end. Temporary keys of AWS end with their session token.
 	"seal.current_key", "seal.previous_key", "seal.pin", "tls.issuer.acme.eab_key_id",
+	"tls.issuer.acme.account_key", "client_listener.acme.account_key", "client_listener.acme.eab_key_id",
 	"seal.access_key", "seal.secret_key", "snapshot.sink.access_key", "snapshot.sink.secret_key",
 	// Only the bootstrap needs these. The agent lists the CAs that the login roles contain afterwards.
 	"bootstrap.login.ca",

@@ -21,12 +21,14 @@ type inputs struct {
 	materialErr error
 	// notRenewed is why the issuer has not replaced the certificate in use, which is still valid.
 	notRenewed error
-	seal       map[string]reference.Secret // by the name of its file
-	settings   map[string]reference.Secret // of the server block, by the name of its file
-	license    reference.Secret
-	leaders    []node.Leader
-	logsCA     []byte
-	telemetry  node.Telemetry
+	// listenerErr is why the listener for clients lacks the certificate that it should have.
+	listenerErr error
+	seal        map[string]reference.Secret // by the name of its file
+	settings    map[string]reference.Secret // of the server block, by the name of its file
+	license     reference.Secret
+	leaders     []node.Leader
+	logsCA      []byte
+	telemetry   node.Telemetry
 }
 
 // readTimeout is for all references. The unit has a minute and a half, and the search for node.hcl may need a third of it.
@@ -93,6 +95,9 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 		}
 	}
 	in.telemetry = t
+	if in.materialErr == nil { // It comes last, because an order may take all the time that is left.
+		o.readClientListener(ctx, reader, config.ClientListener, &in)
+	}
 	return in, errors.Join(errs...)
 }
 

@@ -3,6 +3,7 @@ package configure
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -133,6 +134,9 @@ func (o Options) stored(directory string, m reference.Material, names []string) 
 	if _, err := reference.CheckTLS(m, names, o.Now()); err != nil {
 		return m, expires, renewAt
 	}
-	leaf := certs[0]
-	return m, leaf.NotAfter, leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) / 3 * 2)
+	return m, certs[0].NotAfter, renewalTime(certs[0])
+}
+
+func renewalTime(c *x509.Certificate) time.Time {
+	return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 3 * 2)
 }

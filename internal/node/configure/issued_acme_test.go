@@ -40,11 +40,12 @@ firewall {
 }
 `
 
-// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/guides/issuers.md sets it up.
-func acmeAuthority(t *testing.T) authority {
+// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/guides/issuers.md sets it up. hosts are
+// further lines of /etc/hosts.
+func acmeAuthority(t *testing.T, hosts ...string) authority {
 	t.Helper()
 	ip(t, "address", "add", "10.0.2.15/32", "dev", "lo")
-	nstest.ReplaceFile(t, "/etc/hosts", "10.0.2.15 vault-1.example.net\n") // Vault 2 validates no name that leads to loopback
+	nstest.ReplaceFile(t, "/etc/hosts", "10.0.2.15 vault-1.example.net\n"+strings.Join(hosts, "\n")) // Vault 2 validates no name that leads to loopback
 	a := startAuthority(t)
 	a.allowHeaders(t, "Replay-Nonce", "Location", "Link")
 	a.Call(t, http.MethodPost, "pki/config/cluster", map[string]any{"path": a.URL + "/v1/pki"}, nil)

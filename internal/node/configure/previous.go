@@ -112,7 +112,8 @@ func (o Options) inputsOfRun(ctx context.Context, config *node.Config, own addre
 	if in.materialErr != nil {
 		return in, err
 	}
-	if refusal := o.checkTriedTLS(config, in.material, own.api); refusal != nil {
+	refusal := errors.Join(o.checkTriedTLS(config, in.material, own.api), o.checkTriedClientListener(config.ClientListener, in.listenerErr))
+	if refusal != nil {
 		return inputs{}, errors.Join(refusal, err)
 	}
 	return in, err

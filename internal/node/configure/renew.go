@@ -32,6 +32,7 @@ type Renewal struct {
 //
 // The agent's copy is replaced last, after the reload, so that the next run repeats a failed reload.
 func Renew(ctx context.Context, o Options, reload func(context.Context) error) (done Renewal, err error) {
+	o.renewing = true
 	id, err := o.readIdentity()
 	if err != nil {
 		return Renewal{}, err
@@ -53,7 +54,7 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	if in.materialErr != nil {
 		return Renewal{}, unread
 	}
-	defer func() { err = errors.Join(in.notRenewed, unread, err) }() // the rest is renewed all the same
+	defer func() { err = errors.Join(in.notRenewed, in.listenerErr, unread, err) }() // the rest is renewed all the same
 	if err := o.checkRenewed(in.material, id.APIAddr); err != nil {
 		return Renewal{}, err
 	}
@@ -67,9 +68,12 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	done = Renewal{NotAfter: in.expires()}
 	// The certificate must not expire because the source of another secret is away.
 	if unread == nil {
-		if err := o.renewOthers(ctx, group, config, id, in, reload, &done); err != nil {
-			return done, err
-		}
+		err = o.renewOthers(ctx, group, config, id, in, reload, &done)
+	} else {
+		err = o.renewClientListener(ctx, group, in, reload)
+	}
+	if err != nil {
+		return done, err
 	}
 	files := tlsFiles(in.material)
 	if sameFiles(o.path(node.AgentTLS), files) {

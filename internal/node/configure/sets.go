@@ -52,7 +52,7 @@ func Sets(f node.Firewall) []Set {
 // and with the clients of a public API.
 func (o Options) listenerSets(config *node.Config) []Set {
 	ports := Set{Name: "listener_ports"}
-	for _, l := range config.Server.Listeners(o.Baked.APIPort)[1:] {
+	for _, l := range config.Listeners(o.Baked.APIPort)[1:] {
 		if !l.Address.Addr().IsLoopback() {
 			ports.Ports = append(ports.Ports, l.Address.Port())
 		}

@@ -95,6 +95,6 @@ func (o Options) renewSettings(ctx context.Context, group owner, secrets map[str
 		err = fmt.Errorf("cannot reload %s with the new files of the server block: %w", o.Server.Name, err)
 		return errors.Join(err, group.fileset(directory, 0o750, 0o640, old))
 	}
-	o.Log.InfoContext(ctx, "the files of the server block were renewed; a new tls_client_ca_file takes effect when the server restarts")
+	o.Log.InfoContext(ctx, "the files of the server block or of client_listener were renewed; a new tls_client_ca_file takes effect when the server restarts")
 	return nil
 }

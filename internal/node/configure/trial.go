@@ -50,6 +50,7 @@ type Trial struct {
 	Credentials bool     `json:"credentials,omitempty"`
 	Differing   []string `json:"differing,omitempty"`
 	Used        []string `json:"used,omitempty"`
+	Checked     []string `json:"checked,omitempty"`
 
 	root string
 }

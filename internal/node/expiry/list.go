@@ -23,6 +23,9 @@ const (
 	SnapshotTokenName = "snapshot.token"
 )
 
+// ClientListenerName is the entry of the certificate that the listener for clients presents.
+const ClientListenerName = "client_listener.cert"
+
 // MaxEntries bounds a node's list, and with it the number of series.
 const MaxEntries = 200
 

@@ -35,7 +35,7 @@ type authority struct {
 
 // order returns the certificate and its intermediates.
 func (c Client) order(ctx context.Context, issuer node.ACMEIssuer, reader reference.Reader, names []string, csr []byte) (chain []*x509.Certificate, err error) {
-	account, key, err := c.loadAccount(issuer.Directory)
+	account, key, err := c.loadAccount(ctx, issuer, reader)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (c Client) order(ctx context.Context, issuer node.ACMEIssuer, reader refere
 		return err
 	})
 	if c.Now().Before(account.RetryAt) {
-		err = errors.Join(err, c.saveAccount(account))
+		err = errors.Join(err, account.save())
 	}
 	return chain, err
 }
@@ -103,7 +103,13 @@ func (a authority) register(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err = a.api.Register(ctx, account, acme.AcceptTOS)
+	if _, err = a.api.Register(ctx, account, acme.AcceptTOS); err == nil {
+		return nil
+	}
+	// Another node with the same key may have been faster, and have used the binding up.
+	if _, unknown := a.api.GetReg(ctx, ""); unknown == nil {
+		return nil
+	}
 	return a.explain(err, "")
 }
 
@@ -124,7 +130,6 @@ func (a authority) binding(ctx context.Context) (*acme.ExternalAccountBinding, e
 
 // validate has the authority connect to this node by each name that it has not validated yet.
 func (a authority) validate(ctx context.Context, urls []string) error {
-	served := responses{}
 	var pending []string
 	var challenges []*acme.Challenge
 	for _, url := range urls {
@@ -139,18 +144,12 @@ func (a authority) validate(ctx context.Context, urls []string) error {
 		if i < 0 {
 			return hints.With(fmt.Errorf("the authority does not offer the challenge http-01 for %s", authorization.Identifier.Value), "enable it there")
 		}
-		challenge := authorization.Challenges[i]
-		response, err := a.api.HTTP01ChallengeResponse(challenge.Token)
-		if err != nil {
-			return err
-		}
-		served[a.api.HTTP01ChallengePath(challenge.Token)] = response
-		pending, challenges = append(pending, url), append(challenges, challenge)
+		pending, challenges = append(pending, url), append(challenges, authorization.Challenges[i])
 	}
 	if len(pending) == 0 {
 		return nil
 	}
-	stop, err := served.serve()
+	stop, err := responder{a.api}.serve()
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (a authority) explain(err error, hint string) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &transport), errors.Is(err, context.DeadlineExceeded):
-		return unreachable(a.Directory, err)
+		return unreachable(a.Directory, a.caKey(), err)
 	case strings.HasSuffix(err.Error(), "nonce not found"):
 		return hints.With(err, "on Vault and OpenBao, allow the response headers of ACME on the mount: docs/reference/node-config.md")
 	case errors.As(err, &order) && order.Problem != nil:
@@ -75,7 +75,23 @@ func (a authority) explainValidation(ctx context.Context, authorization string, 
 		}
 	}
 	return hints.With(fmt.Errorf("the authority cannot validate %s: %s", invalid.Identifier, cmp.Or(strings.Join(reasons, "; "), "no result in time")),
-		invalid.Identifier+" has to lead to this node, and the authority has to reach its port 80: add the authority's addresses to firewall.acme_servers")
+		invalid.Identifier+a.whereNamesLead()+": add the authority's addresses to firewall.acme_servers")
+}
+
+// caKey names the key of node.hcl for the CA of the authority's API. The clients' CA must stay out of tls.ca, whose
+// certificates may log in.
+func (a authority) caKey() string {
+	if a.ForClients {
+		return "client_listener.ca"
+	}
+	return "tls.ca"
+}
+
+func (a authority) whereNamesLead() string {
+	if a.ForClients {
+		return " has to resolve to all nodes, or to a load balancer that tries them in turn, and the authority has to reach their port 80"
+	}
+	return " has to lead to this node, and the authority has to reach its port 80"
 }
 
 // describe leaves out the body of a response that is no problem document.

@@ -7,18 +7,26 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"strings"
 	"syscall"
 	"time"
 
+	"golang.org/x/crypto/acme"
+
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
-// responses answer the requests of an ACME authority (challenge http-01), by their path.
-type responses map[string]string
+// responder answers the requests of an ACME authority (challenge http-01). It answers for any token, because nodes that
+// share a name and an account get each other's requests. An answer proves nothing for another account.
+type responder struct{ account *acme.Client }
 
-func (r responses) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	text, ok := r[request.URL.Path]
-	if !ok {
+var tokenFormat = lazy.Regexp(`^[A-Za-z0-9_=-]{1,256}$`)
+
+func (r responder) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	token, isChallenge := strings.CutPrefix(request.URL.Path, r.account.HTTP01ChallengePath(""))
+	text, err := r.account.HTTP01ChallengeResponse(token)
+	if !isChallenge || !tokenFormat().MatchString(token) || err != nil {
 		http.NotFound(w, request)
 		return
 	}
@@ -26,7 +34,7 @@ func (r responses) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 }
 
 // serve listens on port 80, to which authorities connect, until stop is called. The firewall allows firewall.acme_servers only.
-func (r responses) serve() (stop func(), err error) {
+func (r responder) serve() (stop func(), err error) {
 	listener, err := net.Listen("tcp", ":80")
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):

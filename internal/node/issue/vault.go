@@ -41,18 +41,18 @@ func (s server) post(ctx context.Context, path string, token []byte, body, out a
 	case status != 0:
 		return err
 	}
-	return unreachable(s.Address, err)
+	return unreachable(s.Address, "tls.ca", err)
 }
 
 func temporary(status int) bool { return status == http.StatusTooManyRequests || status >= 500 }
 
 // unreachable explains an error without a response.
-func unreachable(address string, err error) error {
+func unreachable(address, caKey string, err error) error {
 	var unknown x509.UnknownAuthorityError
 	explained := fetch.ExplainTLS(fetch.Temporary(err))
 	switch {
 	case errors.As(err, &unknown):
-		return hints.With(explained, "add the CA of its certificate to tls.ca, or to the image")
+		return hints.With(explained, "add the CA of its certificate to "+caKey+", or to the image")
 	case errors.Is(err, context.DeadlineExceeded):
 		return hints.With(explained, "add the address of "+node.Host(address)+" to firewall.egress, and allow this node's address in the networks between them")
 	}

@@ -2,6 +2,10 @@ package reference
 
 import (
 	"context"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"strings"
@@ -93,6 +97,31 @@ func (r Reader) Certificates(ctx context.Context, ref Reference) ([]byte, error)
 		return nil, invalidValue(ref, err)
 	}
 	return certificates.Encode(certs), nil
+}
+
+// Signer reads the private key of an ACME account.
+func (r Reader) Signer(ctx context.Context, ref Reference) (crypto.Signer, error) {
+	encoded, err := r.privateKey(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(encoded.Reveal())
+	var key any
+	switch block.Type {
+	case "EC PRIVATE KEY":
+		key, err = x509.ParseECPrivateKey(block.Bytes)
+	case "RSA PRIVATE KEY":
+		key, err = x509.ParsePKCS1PrivateKey(block.Bytes)
+	default:
+		key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
+	}
+	_, isECDSA := key.(*ecdsa.PrivateKey)
+	_, isRSA := key.(*rsa.PrivateKey)
+	if err != nil || !isECDSA && !isRSA {
+		return nil, invalidValue(ref, hints.With(errors.New("the key is neither for ECDSA nor for RSA"),
+			"make one with openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256"))
+	}
+	return key.(crypto.Signer), nil
 }
 
 func (r Reader) privateKey(ctx context.Context, ref Reference) (Secret, error) {

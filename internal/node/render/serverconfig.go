@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -73,8 +74,13 @@ func listener(p server.Product, w *hclWriter, l node.OpenListener, baked Baked) 
 	// The API's has both address families; the firewall restricts the clients.
 	w.set("address", l.Address.String())
 	w.set("cluster_address", l.Cluster.String())
-	w.set("tls_cert_file", TLSDirectory(p)+"/tls.crt")
-	w.set("tls_key_file", TLSDirectory(p)+"/tls.key")
+	cert, key := TLSDirectory(p)+"/tls.crt", TLSDirectory(p)+"/tls.key"
+	if l.ForClients {
+		cert = SettingsDirectory(p) + "/" + serverconfig.ClientsCertFile
+		key = SettingsDirectory(p) + "/" + serverconfig.ClientsKeyFile
+	}
+	w.set("tls_cert_file", cert)
+	w.set("tls_key_file", key)
 	presets := []preset{{"tls_min_version", baked.TLSMinVersion}}
 	limits := node.ListenerLimits(baked.UploadTimeout)
 	for _, name := range slices.Sorted(maps.Keys(limits)) {

@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 )
 
 // SettingsDirectory contains the files that settings of the server block refer to.
-func SettingsDirectory(p server.Product) string { return p.Run + "/settings" }
+func SettingsDirectory(p server.Product) string { return serverconfig.SettingsDirectory(p) }
 
 // ConsulTokenFile is the name of Consul's token in [SettingsDirectory]. The server has no setting for such a file, so
 // its unit names it in CONSUL_HTTP_TOKEN_FILE.

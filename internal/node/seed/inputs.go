@@ -17,10 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
-// ReadCredentials reads credentials, and also returns the paths of their files. Each argument is NAME=FILE, a file with
-// the name of a credential, or a directory, of which the files that begin with "strongroom." are read.
-func ReadCredentials(arguments []string) (files map[string][]byte, paths []string, err error) {
-	var names []string
+// LocateCredentials returns the names of credentials, and the paths of their files. Each argument is NAME=FILE, a file with
+// the name of a credential, or a directory, of which the files that begin with "strongroom." count.
+func LocateCredentials(arguments []string) (names, paths []string, err error) {
 	for _, argument := range arguments {
 		name, path, named := strings.Cut(argument, "=")
 		if named && !strings.ContainsAny(name, `/\`) {
@@ -45,6 +44,15 @@ func ReadCredentials(arguments []string) (files map[string][]byte, paths []strin
 			return nil, nil, hints.With(fmt.Errorf("the directory %s contains no credentials", argument),
 				"name each file like its credential, such as "+node.CredentialKey)
 		}
+	}
+	return names, paths, nil
+}
+
+// ReadCredentials reads what [LocateCredentials] finds, and also returns the paths.
+func ReadCredentials(arguments []string) (files map[string][]byte, paths []string, err error) {
+	names, paths, err := LocateCredentials(arguments)
+	if err != nil {
+		return nil, nil, err
 	}
 	files = map[string][]byte{}
 	for i, name := range names {

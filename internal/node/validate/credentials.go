@@ -20,7 +20,34 @@ import (
 func CheckCredentials(config *node.Config, files map[string][]byte, now time.Time) error {
 	c := credentials{config, reference.Reader{Given: files}, now}
 	ctx := context.Background() // nothing waits
-	return errors.Join(c.checkTLS(ctx), c.checkOperatorCA(ctx), c.checkSeals(ctx), c.checkLicense(ctx))
+	return errors.Join(c.checkTLS(ctx), c.checkOperatorCA(ctx), c.checkSeals(ctx), c.checkLicense(ctx),
+		CheckClientListener(config, files, time.Time{})) // A node starts whatever the dates of that certificate are.
+}
+
+// CheckClientListener is [CheckCredentials] for the block client_listener. With the zero time, dates do not count.
+func CheckClientListener(config *node.Config, files map[string][]byte, now time.Time) error {
+	if config.ClientListener == nil {
+		return nil
+	}
+	c := credentials{config, reference.Reader{Given: files}, now}
+	if err := c.checkClientListener(context.Background(), config.ClientListener); err != nil {
+		return fmt.Errorf("client_listener: %w", err)
+	}
+	return nil
+}
+
+func (c credentials) checkClientListener(ctx context.Context, l *node.ClientListener) error {
+	material, err := c.reader.Parts(ctx, l.References(), c.given)
+	switch {
+	case err != nil:
+		return err
+	case l.ACME != nil && c.given(l.ACME.AccountKey):
+		_, err := c.reader.Signer(ctx, l.ACME.AccountKey)
+		return err
+	case c.given(l.Cert) && c.given(l.Key) && c.given(l.CA):
+		return l.Check(material, c.now)
+	}
+	return reference.CheckTLSParts(material, l.Names, c.now)
 }
 
 type credentials struct {

@@ -61,6 +61,10 @@ var additions = []addition{
 		level: feature.StoreCA,
 		names: []string{"snapshot.sink.*.ca_pem", "bootstrap.lock_store.*.ca_pem"},
 	},
+	{ // not released yet
+		level: feature.ClientListener,
+		names: []string{"client_listener", "tls.issuer.acme.account_key"},
+	},
 }
 
 // unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -59,6 +60,7 @@ var rules = []struct {
 	{EveryBoot, Node.checkNetwork, nil},
 	{EveryBoot, Node.checkOutbound, nil},
 	{EveryBoot, Node.checkOperator, nil},
+	{EveryBoot, Node.checkClientListener, nil},
 	{EveryBoot, Node.checkLogs, []parameter{logShipping, logPort}},
 	{EveryBoot, Node.checkStaticSeal, nil},
 	{EveryBoot, Node.checkAuditFormat, nil},
@@ -105,6 +107,14 @@ func (n Node) checkOperator() error {
 	}
 	return hints.With(errors.New("operator: this host was hardened by a release without the operator's API"),
 		"bake the image or harden the host again, or remove the operator block")
+}
+
+func (n Node) checkClientListener() error {
+	if n.Config.ClientListener == nil || feature.OfBaseline(n.Baked.Parameters).Has(feature.ServerBlock) {
+		return nil
+	}
+	return hints.With(errors.New("client_listener: this host was hardened by a release without further listeners"),
+		"bake the image or harden the host again, or remove the block")
 }
 
 func (n Node) checkLogs() error {

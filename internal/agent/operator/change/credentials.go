@@ -32,6 +32,7 @@ func of(families ...string) func(name string) bool {
 // tryCredentials tries the new values that neither the server's start nor a new connection would use.
 func (r *reloading) tryCredentials(ctx context.Context) error {
 	r.newCredentials, r.usedCredentials = r.trial.NewCredentials()
+	r.checkedCredentials = r.trial.CheckedCredentials()
 	if len(r.newCredentials) == 0 || r.NoProof || !r.before.condition.Serves() {
 		return nil
 	}
@@ -106,7 +107,7 @@ func (r *reloading) describeCredentials(ctx context.Context) {
 }
 
 func (r *reloading) wasTried(name string, serves bool) bool {
-	if of(r.triedFamilies...)(name) {
+	if of(r.triedFamilies...)(name) || slices.Contains(r.checkedCredentials, name) {
 		return true
 	}
 	if !slices.Contains(r.usedCredentials, name) {

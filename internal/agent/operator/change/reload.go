@@ -31,6 +31,7 @@ type reloading struct {
 	helpersRestarted bool
 
 	newCredentials, usedCredentials []string // see [configure.Trial.NewCredentials]
+	checkedCredentials              []string // see [configure.Trial.CheckedCredentials]
 	triedFamilies                   []string // of the credentials that tryCredentials has used
 }
 
