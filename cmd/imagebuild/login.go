@@ -68,6 +68,9 @@ func loginVariables(c *cobra.Command) ([]string, error) {
 		return shell.Variables, err
 	}
 	cluster.run.Say(shell.Note)
+	if address := cluster.run.Provider.Cluster().ClientURL; address != "" {
+		cluster.run.Say("This shell trusts the cluster's CA. Clients that trust your own CA connect to " + address + ".")
+	}
 	name, program := bake.PresentServer(c.Context(), cluster.dir)
 	if program == "" {
 		return shell.Variables, nil

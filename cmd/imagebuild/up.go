@@ -137,6 +137,9 @@ func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration)
 		}
 		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(clusterdir.ClusterCA))
 		fmt.Fprintf(&b, "  Log in   eval \"$(%s)\"\n", r.Dir.Command("login"))
+		if cluster.ClientURL != "" {
+			fmt.Fprintf(&b, "  Clients  %s, with the certificate from your own CA\n", cluster.ClientURL)
+		}
 	}
 	if len(o.Tasks) > 0 {
 		b.WriteString("\nTo do:\n")

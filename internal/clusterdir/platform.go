@@ -34,6 +34,8 @@ type Cluster struct {
 	Name     string
 	Hostname string // in the certificate of every node
 	Size     int
+	// ClientURL is the address of the listener with a certificate of the company's CA. It is empty without one.
+	ClientURL string
 	// AuthMount is the path of the cert auth method. Empty means "cert".
 	AuthMount string
 	// Seal names the seal and its key, for people and for comparisons.

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
@@ -92,8 +93,13 @@ func (u *up) reloadOutdated(ctx context.Context) error {
 	if err != nil || len(outdated) == 0 {
 		return err
 	}
-	request := nodeops.Reload{RiskQuorum: u.cannotSpareNode(v), ContentFor: map[*nodeclient.Node][]byte{}}
+	request := nodeops.Reload{RiskQuorum: u.cannotSpareNode(v), ContentFor: map[*nodeclient.Node][]byte{},
+		CredentialsFor: map[*nodeclient.Node]credential.Request{}}
 	for _, n := range outdated {
+		request.CredentialsFor[n.Node], err = u.listenerCredentials(n)
+		if err != nil {
+			return err
+		}
 		file, err := u.writeNodeConfig(ctx, n)
 		if err != nil {
 			return err

@@ -159,7 +159,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
 	}
 	u.Progress.Begin("", "Checking that the plan can be carried out.")
-	problems := []error{u.tryStores(ctx, p)}
+	problems := []error{u.tryStores(ctx, p), u.checkClientListener(p)}
 	for _, s := range p.actions {
 		if s.Check != nil {
 			problems = append(problems, s.Check(ctx))

@@ -35,7 +35,8 @@ func checkMachine(m, first inventory.Machine) error {
 		return hints.With(fmt.Errorf("it belongs to another cluster than %s", first.Name), "give each cluster its own directory")
 	case len(c.IssuerNames) == 0:
 		return hints.With(errors.New("its certificate would not name the cluster"),
-			`keep issuer "cluster" in the tls block, with the cluster's host name first in names`)
+			`keep issuer "cluster" in the tls block, with the cluster's host name first in names; `+
+				"a certificate from your own CA belongs in a client_listener block: docs/guides/listeners.md#a-certificate-from-your-ca")
 	case c.Auth == nil:
 		return hints.With(errors.New("its agent could not log in"), `keep auth "cert" {} in the node block`)
 	case m.Gateway != "" && !routesVia(c, m.Gateway):

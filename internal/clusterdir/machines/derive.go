@@ -19,6 +19,7 @@ type derivation struct {
 	members         []member
 	adopted         bool
 	admitsOperators bool
+	listenerDigests map[string]string // see [listenerDigests]
 }
 
 // variant is all that node.hcl depends on besides the inventory and the image.
@@ -49,6 +50,9 @@ func (d derivation) complete(index int, stated []byte) (content []byte, origins 
 	d.admitPeers(doc.root.child("firewall"), m, leaders)
 	d.admitOperators(doc.root)
 	d.addKeys(doc.root)
+	if digest := d.listenerDigests[m.name]; digest != "" {
+		doc.root.add("# The files of client_listener have the digest %s.", digest)
+	}
 	if d.founder.Name == m.name {
 		addBootstrap(doc.root, d.founder.FirstShares)
 	}

@@ -98,6 +98,7 @@ func (s *Inventory) Cluster() clusterdir.Cluster {
 	return clusterdir.Cluster{
 		Name:         first.ClusterName,
 		Hostname:     first.IssuerNames[0],
+		ClientURL:    first.ClientListener.URL(),
 		Size:         len(s.Written.Machines),
 		AuthMount:    first.Auth.Mount,
 		Seal:         s.seal(),

@@ -43,6 +43,13 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireJoinBeforeRekey()
 		})
 	})
+	t.Run("up delivers the certificate for clients", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.settle()
+			s.requireUpToDeliverTheClientsCertificate(s.site.(*model))
+		})
+	})
 	t.Run("the oracle notices each loss", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)

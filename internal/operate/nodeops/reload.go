@@ -27,6 +27,8 @@ type Reload struct {
 	Credentials credential.Request // without vouchers
 	// ContentFor replaces Content for the nodes that have a file of their own.
 	ContentFor map[*nodeclient.Node][]byte
+	// CredentialsFor replaces Credentials in the same way.
+	CredentialsFor map[*nodeclient.Node]credential.Request
 }
 
 // ReadNodeConfig reads a node.hcl that is to be sent.
@@ -56,6 +58,9 @@ func (r Runner) Reload(ctx context.Context, nodes []*nodeclient.Node, request Re
 func (r Runner) reload(ctx context.Context, v NodeStep, request Reload, members []*nodeclient.Node) Change {
 	if own, found := request.ContentFor[v.Node]; found {
 		request.Content = own
+	}
+	if own, found := request.CredentialsFor[v.Node]; found {
+		request.Credentials = own
 	}
 	p := messages.ReloadParameters{StopParameters: v.Stop, Content: request.Content, Forget: request.Forget}
 	var err error

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 const keysPlace = clusterdir.KeysDir
@@ -30,7 +31,7 @@ var (
 func (r *reader) isRecipient(a attribute) bool {
 	isSpent := firstStartName.MatchString(a.name) && !r.isFirstStart
 	namesNoKey := a.value == "[]" || (a.name == "cluster_ca" && a.value == keysPlace)
-	if isSpent || namesNoKey {
+	if isSpent || namesNoKey || node.IsOfClientListener(a.name) {
 		return false
 	}
 	return recipientName.MatchString(a.name) || a.isPublicKey()
@@ -76,8 +77,16 @@ func describeCertificates(content []byte) []string {
 	return described
 }
 
+// isOnlyForClients reports whether only the block client_listener uses a credential. The node does not trust such a CA.
+func isOnlyForClients(config *node.Config, name string) bool {
+	isOtherUse := func(u node.Use) bool {
+		return u.From == node.Reference("credential:"+name) && !node.IsOfClientListener(u.Key)
+	}
+	return slices.Contains(config.ClientListener.Credentials(), name) && !slices.ContainsFunc(config.Uses(), isOtherUse)
+}
+
 // addCredentialCAs adds the CAs that a new machine gets from other files than the directory's own.
-func (r *reader) addCredentialCAs(place string, credentials []string) {
+func (r *reader) addCredentialCAs(place string, credentials []string, config *node.Config) {
 	own := []string{r.Dir.Path(clusterdir.ClusterCA), r.Dir.Path(clusterdir.OperatorCA)}
 	for _, credential := range credentials {
 		name, file, isNamed := strings.Cut(credential, "=")
@@ -89,8 +98,12 @@ func (r *reader) addCredentialCAs(place string, credentials []string) {
 			continue
 		}
 		content, _ := text.ReadFile(file) // The step that needs the file reports that it is missing.
+		list := r.recipients
+		if isOnlyForClients(config, name) {
+			list = r.settings
+		}
 		for _, certificate := range describeCertificates(content) {
-			r.recipients[setting{place, "credential " + name + " = " + certificate}] = true
+			list[setting{place, "credential " + name + " = " + certificate}] = true
 		}
 	}
 }

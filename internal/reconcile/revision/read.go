@@ -159,7 +159,7 @@ func (r *reader) readNodes() error {
 	for _, m := range inv.Machines {
 		place := m.Name + "/node.hcl"
 		r.addHCL(place, normalized(m.NodeHCL))
-		r.addCredentialCAs(place, slices.Concat(inv.Credentials, m.Credentials))
+		r.addCredentialCAs(place, slices.Concat(inv.Credentials, m.Credentials), m.Config)
 	}
 	return nil
 }

@@ -1,0 +1,97 @@
+package machines
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// addClientListener follows the guide. The key's file is not really encrypted, which only its name could tell.
+func (s *site) addClientListener(root *certtest.CA) {
+	s.write("keys/clients-root.pem", string(root.PEM))
+	s.edit(`(?m)^credentials = \[`, `$0 "strongroom.clients.ca=keys/clients-root.pem",
+"strongroom.tls.client.crt=keys/clients.crt", "strongroom.tls.client.key=keys/clients.key.age",`)
+	s.edit(`(?m)^node \{`, `$0
+client_listener {
+names = ["vault.example.net"]
+ca    = "credential:strongroom.clients.ca"
+cert  = "credential:strongroom.tls.client.crt"
+key   = "credential:strongroom.tls.client.key"
+}`)
+}
+
+func (s *site) writeClientsPair(cert, key []byte) {
+	s.write("keys/clients.crt", string(cert))
+	s.write("keys/clients.key.age", string(key))
+}
+
+func TestNewCertificateForClientsOutdatesTheNodes(t *testing.T) {
+	s := newSite(t)
+	root := certtest.NewCA(t, certtest.Today())
+	s.addClientListener(root)
+	cert, key := root.Issue(certtest.Today(), "vault.example.net")
+	s.writeClientsPair(cert, key)
+	expect(t, s.open().Cluster().ClientURL, `^https://vault.example.net:8443$`)
+	n := s.start()[1]
+
+	s.writeClientsPair(bytes.ReplaceAll(cert, []byte("\n"), []byte("\r\n")), key)
+	if !runs(n, s.nodeConfig(n)) {
+		t.Error("other line endings outdate the node")
+	}
+	cert, key = root.Issue(certtest.Today(), "vault.example.net")
+	s.writeClientsPair(cert, key)
+	if runs(n, s.nodeConfig(n)) {
+		t.Error("a new certificate does not outdate the node")
+	}
+	if values := must.Get(s.open().ClientListenerCredentials(n)); len(values) != 3 || !bytes.Equal(values["strongroom.tls.client.crt"], cert) {
+		t.Errorf("the node would get %v", values)
+	}
+}
+
+func TestFilesThatClientsWouldRefuseAreRefused(t *testing.T) {
+	s := newSite(t)
+	root := certtest.NewCA(t, certtest.Today())
+	s.addClientListener(root)
+	var view clusterdir.View
+	check := func(cert, key []byte) error {
+		s.writeClientsPair(cert, key)
+		return s.open().CheckClientListener(view)
+	}
+	expect(t, s.open().CheckClientListener(view), `cannot read the credential strongroom.tls.client.crt`)
+
+	cert, key := root.Issue(certtest.Today(), "vault.example.net")
+	expect(t, check(cert, key), none)
+	otherCert, otherKey := root.Issue(certtest.Today(), "other.example.net")
+	expect(t, check(cert, otherKey), `does not match`)
+	expect(t, check(otherCert, otherKey), `not valid for vault.example.net`)
+	expect(t, check(root.Intermediate(certtest.Today()).Issue(certtest.Today(), "vault.example.net")), `append the intermediate`)
+
+	expired := certtest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}
+	cert, key = root.Issue(expired, "vault.example.net")
+	expect(t, check(cert, key), `expired at`)
+	view.Nodes = s.start()
+	view.Nodes[0].Status.Expiry = expiry.Entry{Name: expiry.ClientListenerName}.Chain(must.Get(certificates.Parse(cert)), nil, nil)
+	expect(t, check(cert, key), none)
+
+	weak := must.Get(ecdsa.GenerateKey(elliptic.P224(), rand.Reader))
+	template := &x509.Certificate{DNSNames: []string{"vault.example.net"}, NotAfter: time.Now().Add(time.Hour)}
+	cert = certtest.PEM(certtest.Sign(t, template, template, weak.Public(), weak))
+	s.write("keys/clients-root.pem", string(cert))
+	expect(t, check(cert, certtest.KeyPEM(t, weak)), `has a weak key`)
+
+	s.write("keys/clients.key", string(key))
+	s.edit(`clients.key.age`, `clients.key`)
+	expect(t, s.open().CheckClientListener(view), `clients.key is a secret, and is not encrypted.*age -a -R`)
+	s.edit(`"strongroom.tls.client.key=keys/clients.key",`, ``)
+	expect(t, s.open().CheckClientListener(view), `add "strongroom.tls.client.key=FILE" to credentials`)
+}
