@@ -8,6 +8,7 @@ module "vault" {
   source = "../../modules/aws"
 
   bucket_name          = var.bucket_name
+  client_port          = var.client_port
   disk_performance     = var.disk_performance
   dns_record           = var.dns_record
   dns_servers          = var.dns_servers

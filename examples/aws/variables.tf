@@ -68,6 +68,12 @@ variable "heartbeat_timeout" {
   default     = 300
 }
 
+variable "client_port" {
+  description = "The port of a client_listener block in extra_config, which the load balancer then passes on too."
+  type        = number
+  default     = null
+}
+
 variable "dns_record" {
   description = "The Route 53 zone in which to create the record for hostname."
   type        = object({ zone_id = string })

@@ -18,6 +18,7 @@ provider "azapi" {
 module "vault" {
   source = "../../modules/azure"
 
+  client_port        = var.client_port
   dns_record         = var.dns_record
   encryption_at_host = var.encryption_at_host
   existing_key       = var.existing_key

@@ -65,6 +65,12 @@ variable "tags" {
   default     = {}
 }
 
+variable "client_port" {
+  description = "The port of a client_listener block in extra_config, which the load balancer then passes on too."
+  type        = number
+  default     = null
+}
+
 variable "dns_record" {
   description = "The private DNS zone of this subscription in which to create the record for hostname."
   type        = object({ zone_id = string })

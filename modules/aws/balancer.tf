@@ -47,6 +47,42 @@ resource "aws_lb_target_group" "api" {
   }
 }
 
+resource "aws_lb_listener" "clients" {
+  count = length(local.client_ports)
+
+  load_balancer_arn = aws_lb.api.arn
+  protocol          = "TCP"
+  port              = var.client_port
+  tags              = var.tags
+
+  default_action {
+    type             = "forward"
+    target_group_arn = aws_lb_target_group.clients[0].arn
+  }
+}
+
+# AWS chooses the name, because var.name may already have the greatest length.
+resource "aws_lb_target_group" "clients" {
+  count = length(local.client_ports)
+
+  vpc_id   = local.vpc_id
+  protocol = "TCP"
+  port     = var.client_port
+  tags     = var.tags
+
+  health_check {
+    protocol = "HTTPS"
+    port     = 9810
+    path     = "/healthz"
+    matcher  = "200"
+    interval = 10
+  }
+
+  lifecycle {
+    create_before_destroy = true
+  }
+}
+
 resource "aws_route53_record" "api" {
   count = var.dns_record == null ? 0 : 1
 

@@ -2,7 +2,8 @@
 # of a name to var.egress_networks, and the node's own firewall narrows that to the name's addresses.
 
 locals {
-  balancer_ports = [8200, 9810]
+  client_ports   = var.client_port == null ? [] : [var.client_port]
+  balancer_ports = concat([8200, 9810], local.client_ports)
   member_ports   = module.node_config.member_ports
 
   # With tls_secret, api_addr is the load balancer, so the nodes are among its clients.
@@ -36,17 +37,21 @@ resource "aws_security_group" "balancer" {
   vpc_id      = local.vpc_id
   tags        = var.tags
 
-  ingress {
-    description      = "API"
-    protocol         = "tcp"
-    from_port        = 8200
-    to_port          = 8200
-    cidr_blocks      = [for n in local.balancer_clients : n if !strcontains(n, ":")]
-    ipv6_cidr_blocks = [for n in local.balancer_clients : n if strcontains(n, ":")]
+  dynamic "ingress" {
+    for_each = concat([8200], local.client_ports)
+
+    content {
+      description      = "API"
+      protocol         = "tcp"
+      from_port        = ingress.value
+      to_port          = ingress.value
+      cidr_blocks      = [for n in local.balancer_clients : n if !strcontains(n, ":")]
+      ipv6_cidr_blocks = [for n in local.balancer_clients : n if strcontains(n, ":")]
+    }
   }
 
   dynamic "egress" {
-    for_each = { API = 8200, "Health checks" = 9810 }
+    for_each = merge({ API = 8200, "Health checks" = 9810 }, { for port in local.client_ports : "Clients" => port })
 
     content {
       description = egress.key

@@ -101,7 +101,7 @@ resource "aws_autoscaling_group" "node" {
   max_size = 10 # the largest cluster, and the spare of a rollout
 
   vpc_zone_identifier = var.subnet_ids
-  target_group_arns   = [aws_lb_target_group.api.arn]
+  target_group_arns   = concat([aws_lb_target_group.api.arn], aws_lb_target_group.clients[*].arn)
 
   # Not "ELB": that would destroy nodes whose Vault is sealed, with their data.
   health_check_type   = "EC2"

@@ -172,3 +172,9 @@ variable "force_destroy" {
   default     = false
   nullable    = false
 }
+
+variable "client_port" {
+  description = "The port of a client_listener block in extra_config, which the load balancer then passes on too."
+  type        = number
+  default     = null
+}

@@ -40,6 +40,19 @@ resource "azurerm_lb_rule" "api" {
   tcp_reset_enabled              = true
 }
 
+resource "azurerm_lb_rule" "clients" {
+  count                          = length(local.client_ports)
+  name                           = "clients"
+  loadbalancer_id                = azurerm_lb.api.id
+  frontend_ip_configuration_name = "api"
+  protocol                       = "Tcp"
+  frontend_port                  = var.client_port
+  backend_port                   = var.client_port
+  backend_address_pool_ids       = [azurerm_lb_backend_address_pool.api.id]
+  probe_id                       = azurerm_lb_probe.api.id
+  tcp_reset_enabled              = true
+}
+
 locals {
   dns_zone = var.dns_record == null ? null : regex(
     "(?i)/resourceGroups/(?P<group>[^/]+)/.*/(?P<name>[^/]+)$", var.dns_record.zone_id,

@@ -4,9 +4,11 @@
 locals {
   rule_names = { 9810 = "monitoring", 9811 = "operator-api" }
 
+  client_ports = var.client_port == null ? [] : [var.client_port]
+
   rules = concat(
     [
-      { name = "api", sources = module.node_config.clients, ports = [8200] }, # this includes the operators
+      { name = "api", sources = module.node_config.clients, ports = concat([8200], local.client_ports) }, # this includes the operators
       { name = "members", sources = local.networks, ports = module.node_config.member_ports },
     ],
     [

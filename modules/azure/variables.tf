@@ -137,3 +137,9 @@ variable "existing_key" {
     error_message = "existing_key.id must be a resource id without a version: /subscriptions/.../vaults/VAULT/keys/KEY."
   }
 }
+
+variable "client_port" {
+  description = "The port of a client_listener block in extra_config, which the load balancer then passes on too."
+  type        = number
+  default     = null
+}

@@ -65,6 +65,24 @@ run "the_security_group_follows_node_hcl" {
   }
 }
 
+run "the_port_for_clients_passes_the_load_balancer" {
+  command = plan
+
+  variables {
+    client_port = 8443
+  }
+
+  assert {
+    condition = (
+      aws_lb_listener.clients[0].port == 8443 && aws_lb_target_group.clients[0].port == 8443 &&
+      contains([for rule in aws_security_group.balancer.ingress : rule.to_port], 8443) &&
+      contains([for rule in aws_security_group.balancer.egress : rule.to_port], 8443) &&
+      contains(keys(local.inbound), "8443")
+    )
+    error_message = "The clients cannot reach their listener."
+  }
+}
+
 run "the_data_gets_a_volume_of_its_own" {
   command = plan
 

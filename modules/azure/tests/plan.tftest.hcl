@@ -168,6 +168,19 @@ run "the_settings_reach_the_machines_and_the_firewall" {
   }
 }
 
+run "the_port_for_clients_passes_the_load_balancer" {
+  command = plan
+
+  variables {
+    client_port = 8443
+  }
+
+  assert {
+    condition     = azurerm_lb_rule.clients[0].backend_port == 8443 && contains(local.rules[0].ports, 8443)
+    error_message = "The clients cannot reach their listener."
+  }
+}
+
 run "a_first_vault_reads_its_certificate_from_a_secret" {
   command = plan
 
