@@ -26,6 +26,7 @@ node:
   seal: How the server is [unsealed](#seal).
   license: The [licence](#license) of Vault Enterprise.
   tls: The node's [certificate](#tls).
+  client_listener: A [listener with a certificate from your own CA](#client_listener).
   auth: The [agent's login](#auth).
   telemetry: Who gets the [metrics](#telemetry).
   audit: The [audit devices](#audit).
@@ -289,13 +290,23 @@ node tls issuer vault auth azure:
   resource: It must match the method's configuration.
   client_id: Selects one of [several identities](#several-identities-on-azure).
 
-node tls issuer acme:
+node (tls issuer|client_listener) acme:
   directory: >-
     The https URL of the ACME directory. On Vault and OpenBao it is `https://HOST:8200/v1/MOUNT/acme/directory`, or
     `…/v1/MOUNT/roles/ROLE/acme/directory`.
   contact: A list of e-mail addresses for the authority.
   eab_key_id: A reference to the key id of an external account binding, if the authority requires one.
   eab_key: A reference to the key of that binding, in base64url.
+  account_key: >-
+    A reference to an ECDSA or RSA key in PEM, with which all nodes use one account. `client_listener` requires it.
+
+node client_listener:
+  names: The DNS names and addresses that clients use. The certificate must be valid for all of them.
+  port: The listener's port.
+  ca: A reference to the root of the certificate, and with `acme` also to the CA of the authority's API.
+  cert: A reference to the certificate, followed by its intermediate certificates.
+  key: A reference to its private key.
+  acme: The authority that issues the certificate, in place of `cert` and `key`. It has the keys of [`issuer "acme"`](#a-certificate-by-acme).
 
 node auth:
   mount: The path of the auth method, which the [bootstrap](../guides/new-cluster.md) enables.
