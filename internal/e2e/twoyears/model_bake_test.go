@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
@@ -51,6 +52,7 @@ func bakeForModel(version string) {
 	sum := digest.Bytes([]byte(version))
 	baked := image.Result{Name: "strongroom-vault", Version: version, RootHash: sum, Profile: "vault/container", Parameters: expected.Parameters,
 		Files: []image.File{{Name: "disk.raw", Format: image.FormatRaw, Size: int64(len(version)), SHA256: sum}}}
+	baked.FeatureLevel = feature.Current
 	out := &computer{home: clusterdir.ImageDir}
 	out.remove(".")
 	out.write("disk.raw", version)
