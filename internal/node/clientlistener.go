@@ -115,7 +115,7 @@ func (c *Config) checkClientsCA(at *hclfile.Block) {
 	for _, u := range c.Uses() {
 		grantsAccess := u.Key == "tls.ca" || u.Key == "operator.ca"
 		if grantsAccess && u.From == c.ClientListener.CA {
-			at.Fail(at.Key("ca"), `give it a reference of its own, such as "credential:strongroom.clients.ca"`,
+			at.Fail(at.Key("ca"), `give it a reference of its own, such as "credential:strongroom.listener.ca"`,
 				"client_listener: ca is the same as %s, whose certificates get access", u.Key)
 		}
 	}

@@ -15,6 +15,8 @@ const (
 	CredentialMeasurements = "strongroom.measurements"
 	// CredentialTicket is the key by which imagebuild rack recognizes a node that has no certificate yet.
 	CredentialTicket = "strongroom.operator.ticket"
+	// CredentialListenerKey is the key of the block client_listener, or of its ACME account.
+	CredentialListenerKey = "strongroom.listener.key"
 	// CredentialLogsCA are the CA certificates of the receiver of the journal.
 	CredentialLogsCA = "strongroom.logs.ca"
 	// CredentialSnapshotToken is a token of the server that can only read snapshots.
@@ -31,7 +33,8 @@ var CredentialNames = []string{
 	"strongroom.clients.ca",
 	"strongroom.consul.ca", "strongroom.consul.client.crt", "strongroom.consul.client.key", "strongroom.consul.token",
 	"strongroom.eab.id", "strongroom.eab.key",
-	"strongroom.leader.ca", "strongroom.license", CredentialLogsCA,
+	"strongroom.leader.ca", "strongroom.license",
+	"strongroom.listener.ca", "strongroom.listener.crt", CredentialListenerKey, CredentialLogsCA,
 	"strongroom.metrics.bcrypt", "strongroom.metrics.ca", CredentialOperatorCA, CredentialTicket, "strongroom.proxy",
 	"strongroom.seal.ca", "strongroom.seal.client.crt", "strongroom.seal.client.key", "strongroom.seal.credentials",
 	"strongroom.seal.id", "strongroom.seal.key", "strongroom.seal.previous", "strongroom.seal.secret",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // Tasks names each secret in use that a former admin knows, and that up does not replace by itself. [Plan] reports what it
@@ -78,7 +79,10 @@ func (p *planner) passwordTasks() []clusterdir.Task {
 	for _, found := range p.exposures(dir, p.key, passwords) {
 		file := dir.Path(found.file)
 		commands := []string{clusterdir.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
-		if name := credentialNames(dir)[found.file]; name != "" {
+		switch name := credentialNames(dir)[found.file]; {
+		case name == node.CredentialListenerKey: // up sends it together with its certificate.
+			commands = append(commands, dir.Command("up"))
+		case name != "":
 			commands = append(commands, dir.Command("node reload", "--all", "--credential", name+"="+file))
 		}
 		tasks = append(tasks, task(describe(found)+". An admin must change it where it was issued, and pass the new value to age.", commands...)...)

@@ -19,14 +19,14 @@ import (
 // addClientListener follows the guide. The key's file is not really encrypted, which only its name could tell.
 func (s *site) addClientListener(root *certtest.CA) {
 	s.write("keys/clients-root.pem", string(root.PEM))
-	s.edit(`(?m)^credentials = \[`, `$0 "strongroom.clients.ca=keys/clients-root.pem",
-"strongroom.tls.client.crt=keys/clients.crt", "strongroom.tls.client.key=keys/clients.key.age",`)
+	s.edit(`(?m)^credentials = \[`, `$0 "strongroom.listener.ca=keys/clients-root.pem",
+"strongroom.listener.crt=keys/clients.crt", "strongroom.listener.key=keys/clients.key.age",`)
 	s.edit(`(?m)^node \{`, `$0
 client_listener {
 names = ["vault.example.net"]
-ca    = "credential:strongroom.clients.ca"
-cert  = "credential:strongroom.tls.client.crt"
-key   = "credential:strongroom.tls.client.key"
+ca    = "credential:strongroom.listener.ca"
+cert  = "credential:strongroom.listener.crt"
+key   = "credential:strongroom.listener.key"
 }`)
 }
 
@@ -53,7 +53,7 @@ func TestNewCertificateForClientsOutdatesTheNodes(t *testing.T) {
 	if runs(n, s.nodeConfig(n)) {
 		t.Error("a new certificate does not outdate the node")
 	}
-	if values := must.Get(s.open().ClientListenerCredentials(n)); len(values) != 3 || !bytes.Equal(values["strongroom.tls.client.crt"], cert) {
+	if values := must.Get(s.open().ClientListenerCredentials(n)); len(values) != 3 || !bytes.Equal(values["strongroom.listener.crt"], cert) {
 		t.Errorf("the node would get %v", values)
 	}
 }
@@ -67,7 +67,7 @@ func TestFilesThatClientsWouldRefuseAreRefused(t *testing.T) {
 		s.writeClientsPair(cert, key)
 		return s.open().CheckClientListener(view)
 	}
-	expect(t, s.open().CheckClientListener(view), `cannot read the credential strongroom.tls.client.crt`)
+	expect(t, s.open().CheckClientListener(view), `cannot read the credential strongroom.listener.crt`)
 
 	cert, key := root.Issue(certtest.Today(), "vault.example.net")
 	expect(t, check(cert, key), none)
@@ -92,6 +92,6 @@ func TestFilesThatClientsWouldRefuseAreRefused(t *testing.T) {
 	s.write("keys/clients.key", string(key))
 	s.edit(`clients.key.age`, `clients.key`)
 	expect(t, s.open().CheckClientListener(view), `clients.key is a secret, and is not encrypted.*age -a -R`)
-	s.edit(`"strongroom.tls.client.key=keys/clients.key",`, ``)
-	expect(t, s.open().CheckClientListener(view), `add "strongroom.tls.client.key=FILE" to credentials`)
+	s.edit(`"strongroom.listener.key=keys/clients.key",`, ``)
+	expect(t, s.open().CheckClientListener(view), `add "strongroom.listener.key=FILE" to credentials`)
 }

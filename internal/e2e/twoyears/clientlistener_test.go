@@ -13,14 +13,14 @@ func (s *story) requireUpToDeliverTheClientsCertificate(m *model) {
 	admin := s.onDuty.computer
 	company := certtest.NewCA(s.t, certtest.Today())
 	admin.write("prod/keys/clients-root.pem", string(company.PEM))
-	admin.edit(`(?m)^credentials = \[`, `$0 "strongroom.clients.ca=keys/clients-root.pem",
-"strongroom.tls.client.crt=keys/clients.crt", "strongroom.tls.client.key=keys/clients.key.age",`)
+	admin.edit(`(?m)^credentials = \[`, `$0 "strongroom.listener.ca=keys/clients-root.pem",
+"strongroom.listener.crt=keys/clients.crt", "strongroom.listener.key=keys/clients.key.age",`)
 	admin.edit(`(?m)^node \{`, `$0
 client_listener {
 names = ["vault.example.net"]
-ca    = "credential:strongroom.clients.ca"
-cert  = "credential:strongroom.tls.client.crt"
-key   = "credential:strongroom.tls.client.key"
+ca    = "credential:strongroom.listener.ca"
+cert  = "credential:strongroom.listener.crt"
+key   = "credential:strongroom.listener.key"
 }`)
 	for _, name := range []string{"vault.example.net", "other.example.net", "vault.example.net"} {
 		cert, key := company.Issue(certtest.Today(), name)
@@ -35,7 +35,7 @@ key   = "credential:strongroom.tls.client.key"
 			s.t.Errorf("with a certificate for %s, up ends with %+v", name, r)
 		}
 		for _, n := range m.machines {
-			if hasKey := string(n.files["strongroom.tls.client.key"]) == string(key); hasKey != isRight {
+			if hasKey := string(n.files["strongroom.listener.key"]) == string(key); hasKey != isRight {
 				s.t.Errorf("%s has the key for %s: %t", n.Address, name, hasKey)
 			}
 		}

@@ -32,16 +32,16 @@ import (
 
 const (
 	clientsName  = "vault.example.net"
-	clientsCert  = "strongroom.tls.client.crt"
-	clientsKey   = "strongroom.tls.client.key"
+	clientsCert  = "strongroom.listener.crt"
+	clientsKey   = "strongroom.listener.key"
 	clientsBlock = `client_listener {
   names = ["vault.example.net"]
-  ca    = "credential:strongroom.clients.ca"
+  ca    = "credential:strongroom.listener.ca"
   %s
 }
 `
-	fromFiles = `cert = "credential:strongroom.tls.client.crt"
-  key  = "credential:strongroom.tls.client.key"`
+	fromFiles = `cert = "credential:strongroom.listener.crt"
+  key  = "credential:strongroom.listener.key"`
 )
 
 var lastWeek = certtest.Validity{From: time.Now().Add(-7 * expiry.Day), Until: time.Now().Add(-time.Hour)}
@@ -58,7 +58,7 @@ func newCompanyNode(t *testing.T, source string) *companyNode {
 	n := &companyNode{renewing: renewing{t: t, ca: certtest.NewCA(t, certtest.Today())}, root: certtest.NewCA(t, years)}
 	n.intermediate = n.root.Intermediate(years)
 	n.o, n.baseline = deployment{server: "vault", blocks: fmt.Sprintf(clientsBlock, source)}.prepare(t, n.ca)
-	put(t, n.o.Credentials, "strongroom.clients.ca", string(n.root.PEM))
+	put(t, n.o.Credentials, "strongroom.listener.ca", string(n.root.PEM))
 	return n
 }
 
@@ -206,13 +206,13 @@ func TestReloadTakesOnlyACertificateThatClientsAccept(t *testing.T) {
 func orderingNode(t *testing.T, a authority, secrets credential.Values) *companyNode {
 	n := newCompanyNode(t, `acme {
     directory   = "`+a.URL+`/v1/pki/acme/directory"
-    account_key = "credential:strongroom.tls.client.key"
+    account_key = "credential:strongroom.listener.key"
     eab_key_id  = "credential:strongroom.eab.id"
     eab_key     = "credential:strongroom.eab.key"
   }`)
 	replace("firewall {", "firewall {\n  acme_servers = [\"192.0.2.7\"]")(&n.o)
 	n.provide(secrets)
-	put(t, n.o.Credentials, "strongroom.clients.ca", string(a.ca)+string(a.Server.CA))
+	put(t, n.o.Credentials, "strongroom.listener.ca", string(a.ca)+string(a.Server.CA))
 	n.o.RootCAs = x509.NewCertPool()
 	account := filepath.Join(t.TempDir(), "acme.json")
 	n.o.Issue = func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) ([]byte, reference.Secret, error) {
@@ -266,7 +266,7 @@ func TestNodesShareANameAndOneBindingByACME(t *testing.T) {
 	}
 
 	untrusting := orderingNode(t, a, secrets)
-	put(t, untrusting.o.Credentials, "strongroom.clients.ca", string(a.ca))
+	put(t, untrusting.o.Credentials, "strongroom.listener.ca", string(a.ca))
 	untrusting.configure()
 	if _, err := untrusting.renew(); !strings.Contains(fmt.Sprint(err), "add the CA of its certificate to client_listener.ca") {
 		t.Errorf("got %v, want a hint that keeps the company's CA out of tls.ca", err)

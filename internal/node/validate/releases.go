@@ -62,8 +62,9 @@ var additions = []addition{
 		names: []string{"snapshot.sink.*.ca_pem", "bootstrap.lock_store.*.ca_pem"},
 	},
 	{ // not released yet
-		level: feature.ClientListener,
-		names: []string{"client_listener", "tls.issuer.acme.account_key"},
+		level:       feature.ClientListener,
+		names:       []string{"client_listener", "tls.issuer.acme.account_key"},
+		credentials: []string{"strongroom.listener."},
 	},
 }
 
