@@ -47,7 +47,7 @@ func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
 	if Agreed(c) {
 		return nil
 	}
-	if err := ask(c, c.ErrOrStderr()); err != nil {
+	if err := ask(c, c.ErrOrStderr(), plan); err != nil {
 		return err
 	}
 	return recheck(plan, makePlan)
@@ -68,7 +68,7 @@ func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error
 	}
 	fmt.Fprint(screen, plan)
 	if asks {
-		if err := ask(c, screen); err != nil {
+		if err := ask(c, screen, plan); err != nil {
 			return err
 		}
 		if err := recheck(plan, makePlan); err != nil {
@@ -90,8 +90,17 @@ func ConfirmPlan(c *cobra.Command, plan Plan) error {
 // maxAnswer is the longest line that a terminal delivers.
 const maxAnswer = 4096
 
-func ask(c *cobra.Command, screen io.Writer) error {
-	fmt.Fprint(screen, "Type yes to continue: ")
+// question returns what a person is asked to type, the answer that confirms, and the hint after any other answer.
+func (p Plan) question() (asked, answer, hint string) {
+	if p.Cluster == "" {
+		return "yes", "yes", "type yes, or pass --yes"
+	}
+	return "the cluster's name", p.Cluster, "type " + p.Cluster
+}
+
+func ask(c *cobra.Command, screen io.Writer, plan Plan) error {
+	asked, confirming, hint := plan.question()
+	fmt.Fprintf(screen, "Type %s to continue: ", asked)
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(io.LimitReader(c.InOrStdin(), maxAnswer)).ReadString('\n')
@@ -108,8 +117,8 @@ func ask(c *cobra.Command, screen io.Writer) error {
 	if c.Context().Err() != nil {
 		return errors.New("interrupted, so nothing was changed")
 	}
-	if strings.TrimSpace(line) != "yes" {
-		return hints.With(errors.New("not confirmed, so nothing was changed"), "type yes, or pass --yes")
+	if strings.TrimSpace(line) != confirming {
+		return hints.With(errors.New("not confirmed, so nothing was changed"), hint)
 	}
 	return nil
 }

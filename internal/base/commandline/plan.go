@@ -23,6 +23,8 @@ type Plan struct {
 	// Recheck has the plan made again after a person has answered, and refuses if its steps differ, or the text of a plan
 	// without steps. It is for changes that rely on what was seen before the question.
 	Recheck bool
+	// Cluster is the name that a person must type instead of yes. It may be empty.
+	Cluster string
 }
 
 // Step adds a step.
