@@ -36,6 +36,8 @@ type Record struct {
 	Recoveries leftout.Record `json:"recoveries,omitempty"`
 	// Restore is set from the beginning of a restore until up sees the whole cluster serve.
 	Restore Restore `json:"restore,omitzero"`
+	// Teardown is set from the first destruction of imagebuild destroy until the cluster is restored, or serves again.
+	Teardown Teardown `json:"teardown,omitzero"`
 	// Settings are those that were last applied, for the plans of people who cannot ask the cluster.
 	Settings map[string][]string `json:"settings,omitempty"`
 }
@@ -45,6 +47,20 @@ type Restore struct {
 	Archive string    `json:"archive"` // the name of the file
 	Time    time.Time `json:"time"`
 }
+
+// Teardown is a teardown that has begun.
+type Teardown struct {
+	Author string    `json:"author"`
+	Time   time.Time `json:"time"`
+	// Finished means that no machine is left. The directory still describes the cluster, for a restore.
+	Finished bool `json:"finished,omitempty"`
+}
+
+// HasBegun is also true for a teardown that has finished.
+func (t Teardown) HasBegun() bool { return !t.Time.IsZero() }
+
+// IsUnfinished reports whether a teardown was interrupted, or waits for a person.
+func (t Teardown) IsUnfinished() bool { return t.HasBegun() && !t.Finished }
 
 // Record reads the record. It is zero if there is none.
 func (d Directory) Record() (Record, error) {

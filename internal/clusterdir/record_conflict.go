@@ -32,6 +32,7 @@ func mergeRecords(later, earlier Record) Record {
 	later.ClusterID = cmp.Or(later.ClusterID, earlier.ClusterID)
 	later.Seal = cmp.Or(later.Seal, earlier.Seal)
 	later.Restore = cmp.Or(later.Restore, earlier.Restore)
+	later.Teardown = cmp.Or(later.Teardown, earlier.Teardown)
 	later.Recoveries = later.Recoveries.Merge(earlier.Recoveries)
 	if len(later.Location.Nodes) == 0 {
 		later.Location = earlier.Location

@@ -54,6 +54,10 @@ type Options struct {
 	AllowOutdated bool
 	// NoBackup lets a change go on if the backup before it fails, and a first start if this computer cannot use the store.
 	NoBackup bool
+	// Destroy means that the command is destroy, and not up.
+	Destroy bool
+	// DeleteBackups lets destroy delete the backups and the seal's key too.
+	DeleteBackups bool
 	// Timeout limits each wait that sees no progress.
 	Timeout time.Duration
 }
@@ -93,7 +97,18 @@ func (r *Run) RepeatWith(flag string) string {
 	if r.Options.NoBackup {
 		flags = append(flags, "--no-backup")
 	}
+	if r.Options.Destroy {
+		return r.DestroyCommand(append(flags, flag)...)
+	}
 	return r.UpCommand(append(flags, flag)...)
+}
+
+// DestroyCommand returns a command line of destroy for a message. It repeats --delete-backups.
+func (r *Run) DestroyCommand(flags ...string) string {
+	if r.Options.DeleteBackups {
+		return r.Dir.Command("destroy", append([]string{"--delete-backups"}, flags...)...)
+	}
+	return r.Dir.Command("destroy", flags...)
 }
 
 // ReplaceHint is the remedy for a machine that is beyond repair.

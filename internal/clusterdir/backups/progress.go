@@ -33,6 +33,9 @@ func Restoring(dir clusterdir.Directory) bool {
 	return err == nil
 }
 
+// AbandonRestore forgets a restore whose machine has been destroyed.
+func AbandonRestore(dir clusterdir.Directory) error { return os.RemoveAll(dir.Path(ProgressFile)) }
+
 func readProgress(r *clusterdir.Run) (progress, error) {
 	var p progress
 	if !Restoring(r.Dir) {

@@ -19,7 +19,10 @@ const repeatTime = 24 * time.Hour
 
 func (s *restorer) record() error {
 	begun := clusterdir.Restore{Archive: s.manifest.Archive, Time: time.Now().UTC()}
-	return s.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Restore = begun })
+	return s.Dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.Restore = begun
+		r.Teardown = clusterdir.Teardown{}
+	})
 }
 
 func (s *restorer) recordAndRun(ctx context.Context) error {

@@ -43,9 +43,10 @@ func takeAndSecure(ctx context.Context, r *clusterdir.Run, v clusterdir.View) er
 	if err != nil {
 		return err
 	}
+	isStore := func(s snapshot.SinkResult) bool { return snapshot.IsStore(s.Sink) }
 	settings := v.Select(clusterdir.Node.IsActive)[0].Status.Backups
 	switch {
-	case settings == nil, slices.ContainsFunc(sinks, snapshot.IsStore):
+	case settings == nil, slices.ContainsFunc(sinks, isStore):
 		return nil
 	case settings.InStore && !r.Options.NoBackup:
 		return errors.New("no object store has the new backup")
@@ -90,8 +91,8 @@ func take(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 	return err
 }
 
-// takeIntoSinks returns the names of the sinks that have the backup.
-func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sinks []string, err error) {
+// takeIntoSinks returns the sinks that have the backup.
+func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sinks []snapshot.SinkResult, err error) {
 	active := v.Select(clusterdir.Node.IsActive)[0]
 	result, err := nodeclient.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, nodeclient.Options{})
 	if err != nil {
@@ -103,7 +104,7 @@ func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (s
 			failures = append(failures, fmt.Errorf("%s has no new backup: %s", s.Sink, s.Error))
 			continue
 		}
-		sinks = append(sinks, s.Sink)
+		sinks = append(sinks, s)
 		r.Say(fmt.Sprintf("%s has written %s to %s.", active.Name, s.Archive, s.Sink))
 	}
 	if len(failures) == len(result.Sinks) {

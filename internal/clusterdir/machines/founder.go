@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -98,6 +99,14 @@ func (s *Inventory) RecordSeeds(from *inventory.Inventory, names ...string) erro
 		}
 	}
 	return nil
+}
+
+// ForgetCluster lets a directory whose machines are gone start an empty cluster. The keys and the image stay.
+func ForgetCluster(dir clusterdir.Directory) error {
+	if err := os.RemoveAll(dir.Path(FounderFile)); err != nil {
+		return err
+	}
+	return dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image} })
 }
 
 // CheckSeed returns an error if a machine that has got its seed would make the first shares for earlier holders. m is from

@@ -1,0 +1,96 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+)
+
+// UsersStores returns the object stores that people have named in the inventory. The bucket of a cloud is the platform's.
+func UsersStores(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, error) {
+	if _, inCloud := r.Provider.(stores.CloudProvider); inCloud {
+		return nil, nil
+	}
+	all, err := stores.Open(ctx, r)
+	if errors.Is(err, stores.ErrNone) {
+		return nil, nil
+	}
+	return all, err
+}
+
+// Delete deletes the cluster's archives in [CopiesDir] and in [UsersStores]. It returns the places that still have archives
+// with the cluster's name, because they retain them or because those are another cluster's.
+func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error) {
+	record, err := r.Dir.Record()
+	if err != nil {
+		return nil, err
+	}
+	places, err := UsersStores(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	// The copies go last, so that nothing is lost here while a store cannot be reached.
+	for _, place := range append(places, snapshot.File{Directory: r.Dir.Path(CopiesDir)}) {
+		isEmptied, err := deleteIn(ctx, place, r.Provider.Cluster().Name, record.ClusterID)
+		if err != nil {
+			return nil, fmt.Errorf("delete the backups in %s: %w", place.Name(), err)
+		}
+		if !isEmptied {
+			remaining = append(remaining, place.Name())
+		}
+	}
+	return remaining, nil
+}
+
+// deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.
+func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (isEmptied bool, _ error) {
+	objects, err := place.List(ctx)
+	if err != nil {
+		return false, err
+	}
+	listing := snapshot.List(ctx, place)
+	if listing.Error != "" {
+		return false, errors.New(listing.Error)
+	}
+	goesByName := id == "" && !snapshot.IsStore(place.Name())
+	isEmptied = true
+	for _, a := range listing.Archives {
+		if !snapshot.IsNamedAfter(name, a.Name) {
+			continue
+		}
+		hasID := id != "" && a.Manifest != nil && a.Manifest.ClusterID == id
+		if !hasID && !goesByName {
+			isEmptied = false
+			continue
+		}
+		err := deleteArchive(ctx, place, a.Name, objects)
+		if errors.Is(err, objectstore.ErrRetained) {
+			isEmptied = false
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return isEmptied, nil
+}
+
+// deleteArchive begins with the archive itself, so that one which the store retains stays complete.
+func deleteArchive(ctx context.Context, place objectstore.Store, archive string, objects []objectstore.Object) error {
+	names := []string{archive}
+	for _, o := range objects {
+		if strings.HasPrefix(o.Name, archive+".") {
+			names = append(names, o.Name)
+		}
+	}
+	for _, name := range names {
+		if err := place.Remove(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

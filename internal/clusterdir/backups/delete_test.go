@@ -1,0 +1,54 @@
+package backups
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// retainingStore is an object store that refuses to delete the archives of the second of January.
+type retainingStore struct{ snapshot.File }
+
+func (retainingStore) Name() string { return "s3:bucket" }
+
+func (s retainingStore) Remove(ctx context.Context, name string) error {
+	if strings.Contains(name, ".20260102T") && strings.HasSuffix(name, ".age") {
+		return objectstore.ErrRetained
+	}
+	return s.File.Remove(ctx, name)
+}
+
+func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
+	store := retainingStore{snapshot.File{Directory: t.TempDir()}}
+	for i, cluster := range [][2]string{{"prod", "own"}, {"prod", "own"}, {"prod", "other"}, {"test", "third"}} {
+		m := snapshot.Manifest{Schema: snapshot.Schema, ClusterName: cluster[0], ClusterID: cluster[1], Verified: time.Now(),
+			Archive:   fmt.Sprintf("%s.2026010%dT000000Z.00000000.snap.age", cluster[0], i+1),
+			Encrypted: snapshot.Sum{Size: 1, SHA256: strings.Repeat("0", 64)}}
+		path := filepath.Join(store.Directory, m.Archive)
+		must.NoError(t, os.WriteFile(path, []byte("x"), 0o600))
+		must.NoError(t, os.WriteFile(path+".json", must.Get(json.Marshal(m)), 0o600))
+	}
+	expect := func(place objectstore.Store, id string, wantEmptied bool, wantDays string) {
+		t.Helper()
+		isEmptied := must.Get(deleteIn(t.Context(), place, "prod", id))
+		var days string // of each file
+		for _, o := range must.Get(store.List(t.Context())) {
+			days += o.Name[len("prod.2026010"):][:1]
+		}
+		if isEmptied != wantEmptied || days != wantDays {
+			t.Errorf("with the id %q, %s is emptied: %v, and has files of the days %s, want %s", id, place.Name(), isEmptied, days, wantDays)
+		}
+	}
+	expect(store, "", false, "11223344")
+	expect(store, "own", false, "223344")
+	expect(store.File, "", true, "44")
+}
