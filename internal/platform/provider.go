@@ -13,6 +13,8 @@ type Provider interface {
 	// List changes nothing, and the image may not have been baked yet. While all nodes answer, it takes at most a few
 	// seconds, and needs none of the directory's private keys.
 	List(context.Context, *clusterdir.Run, clusterdir.View) (Listing, error)
+	// PlanTeardown changes nothing. It finds what is left, also after an interrupted teardown on another computer.
+	PlanTeardown(context.Context, *clusterdir.Run, clusterdir.View) (Teardown, error)
 }
 
 // Listing is a platform at one moment.
@@ -26,6 +28,8 @@ type Listing struct {
 	File string
 	// HadCluster means that the platform's own records show that the cluster was initialised.
 	HadCluster bool
+	// TornDown means that the platform's own records show a finished teardown, and no machine since.
+	TornDown bool
 	// Finish follows the start of the cluster and the removals.
 	Finish []clusterdir.Step
 

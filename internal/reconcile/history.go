@@ -145,6 +145,7 @@ func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
 	}
 	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
 		r.Location = f.view.Location
+		r.Teardown = clusterdir.Teardown{}
 		if !u.Image.IsSubstitute() { // Another computer may have the original.
 			r.Image = u.Image
 		}

@@ -73,6 +73,8 @@ func PlanMachines(ctx context.Context, r *clusterdir.Run, v clusterdir.View, clu
 func (p *machinePlanner) decide() {
 	refusal := p.listing.Refusal
 	switch {
+	case p.isTornDown():
+		refusal = p.tornDownError()
 	case p.isGroup() && refusal != nil: // The machines may be those of another cluster.
 	case p.isRestore():
 		refusal = errors.Join(refusal, p.planRestore())
@@ -92,6 +94,9 @@ func (p *machinePlanner) decide() {
 	}
 	if p.isGroup() {
 		p.attachGroupCheck()
+	}
+	if p.record.Teardown.IsUnfinished() {
+		p.warn(p.record.Teardown.Author + " has begun to destroy the cluster. To finish that instead, run " + p.Dir.Command("destroy"))
 	}
 	if len(p.plan.PowerOn) > 0 || p.plan.startsMachines() {
 		p.warn(p.listing.BootWarnings...)

@@ -150,11 +150,13 @@ func observeWhole(ctx context.Context, observe func(context.Context) (clusterdir
 	return v, nil
 }
 
-func (u *up) checkNames(v clusterdir.View) error {
-	name := u.Provider.Cluster().Name
+func (u *up) checkNames(v clusterdir.View) error { return checkNames(u.Run, v) }
+
+func checkNames(r *clusterdir.Run, v clusterdir.View) error {
+	name := r.Provider.Cluster().Name
 	for _, n := range v.Select(clusterdir.Node.Answers) {
 		if other := n.Status.Cluster; other != "" && other != name {
-			return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s describes %q", n.Name, other, u.Dir, name),
+			return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s describes %q", n.Name, other, r.Dir, name),
 				"correct the node's address, or the name; a cluster cannot be renamed")
 		}
 	}

@@ -64,13 +64,18 @@ const maxRounds = 9
 
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
+	return withRun(ctx, r, o, (*up).reconcile)
+}
+
+// withRun calls do with the directory's lock, and releases the cluster's lock afterwards.
+func withRun[T any](ctx context.Context, r *clusterdir.Run, o Approval, do func(*up, context.Context) (T, error)) (none T, _ error) {
 	if _, err := r.Dir.Proxy(); err != nil {
-		return Outcome{}, err
+		return none, err
 	}
 	if !o.DryRun {
 		unlock, err := r.Dir.Lock()
 		if err != nil {
-			return Outcome{}, err
+			return none, err
 		}
 		defer unlock()
 	}
@@ -79,7 +84,10 @@ func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
 	u := &up{Run: r, Approval: o, unsealer: newBackgroundUnsealer(r), abort: abort}
 	defer u.unsealer.close()
 	defer u.closeLease()
+	return do(u, ctx)
+}
 
+func (u *up) reconcile(ctx context.Context) (Outcome, error) {
 	err := u.rounds(ctx)
 	pending, waits := errors.AsType[*clusterdir.Pending](err)
 	if err != nil && !waits {
@@ -199,19 +207,13 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	defer stop()
 	stopWatching := u.watchFaults(ctx)
 	defer stopWatching()
-	for i, s := range p.actions {
+	for i := range p.actions {
 		if replaces && i >= replacesFrom {
 			u.mayHaveReplaced = true
 		}
-		began := time.Now()
-		label := fmt.Sprintf("[%d/%d]", i+1, len(p.actions))
-		u.Progress.Begin(label, s.Title)
-		u.Say(label + " " + s.Title)
-		if err := u.do(ctx, p, i); err != nil {
-			return u.explain(ctx, i+1, err)
+		if err := u.announced(ctx, p, i, func(ctx context.Context) error { return u.do(ctx, p, i) }); err != nil {
+			return err
 		}
-		u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
-		u.done = append(u.done, s.Title)
 		if replaces && !p.createsAfter(i) {
 			u.replaced = u.Options.Replace
 		}
@@ -219,6 +221,21 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	if p.consumesOptions {
 		u.Options = clusterdir.Options{Timeout: u.Options.Timeout, AllowOutdated: u.Options.AllowOutdated, NoBackup: u.Options.NoBackup}
 	}
+	return nil
+}
+
+// announced calls do for one action of a plan, and shows its beginning and its end.
+func (u *up) announced(ctx context.Context, p *plan, i int, do func(context.Context) error) error {
+	began := time.Now()
+	title := p.actions[i].Title
+	label := fmt.Sprintf("[%d/%d]", i+1, len(p.actions))
+	u.Progress.Begin(label, title)
+	u.Say(label + " " + title)
+	if err := do(ctx); err != nil {
+		return u.explain(ctx, i+1, err)
+	}
+	u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
+	u.done = append(u.done, title)
 	return nil
 }
 

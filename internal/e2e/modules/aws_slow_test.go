@@ -123,11 +123,15 @@ func (a *account) userData() string {
 }
 
 // backUp writes an object to the cluster's bucket, which locks it.
-func (a *account) backUp() {
+func (a *account) backUp() { a.putBackup("vault-prod-eu1-123456789012") }
+
+const backupName = "snapshots/archive"
+
+func (a *account) putBackup(bucket string) {
 	const archive = "backup"
 	sum := md5.Sum([]byte(archive))
 	must.Get(a.s3.PutObject(a.t.Context(), &s3.PutObjectInput{
-		Bucket: aws.String("vault-prod-eu1-123456789012"), Key: aws.String("snapshots/archive"),
+		Bucket: &bucket, Key: aws.String(backupName),
 		Body: strings.NewReader(archive), ContentMD5: aws.String(base64.StdEncoding.EncodeToString(sum[:])),
 	}))
 }
@@ -206,7 +210,7 @@ func TestAWSClusterSurvivesChangesUntilItIsTornDown(t *testing.T) {
 	a.set(append(changes, `iam_path = "/vault/"`)...)
 	a.expectRefusal("plan")
 
-	// The steps of "Tear a cluster down" in docs/guides/terraform.md, with what a cluster leaves behind.
+	// The steps of "Without a directory" in docs/guides/destroy.md, with what a cluster leaves behind.
 	a.backUp()
 	// The tags come last, because moto reports those of a launch template wrongly, and no later plan would be empty.
 	a.set(append(changes, `force_destroy = true`, `tags = { state = "retired" }`)...)

@@ -37,6 +37,8 @@ import (
 
 // group is an account whose machines are containers.
 type group struct {
+	scalinggroup.Account // The methods for a teardown are not called.
+
 	dir   clusterdir.Directory
 	image *world.Image
 	login []string

@@ -223,4 +223,40 @@ func TestInitAndUpInMoto(t *testing.T) {
 	if images := must.Get(a.ec2.DescribeImages(t.Context(), &ec2.DescribeImagesInput{Owners: []string{"self"}})).Images; len(images) != 3 {
 		t.Errorf("the account has %d images, want its own two and ours", len(images))
 	}
+	first.edit(`bucket_name = "another"`, "disk_size = 50")
+	a.tearDown(first, second)
+}
+
+// tearDown destroys the cluster on a computer that has not applied last, and then has the other delete what was kept.
+func (a *account) tearDown(first, second computer) {
+	ctx := a.t.Context()
+	const destroy, bucket = "imagebuild destroy vault-prod", "vault-prod-123456789012"
+	secrets := secretsmanager.NewFromConfig(a.sdk)
+	must.Get(secrets.CreateSecret(ctx, &secretsmanager.CreateSecretInput{Name: aws.String("vault-prod/alice"), SecretString: aws.String("share")}))
+	a.putBackup(bucket)
+	ownImages := func() int {
+		return len(must.Get(a.ec2.DescribeImages(ctx, &ec2.DescribeImagesInput{Owners: []string{"self"}})).Images)
+	}
+
+	second.expect(1, "rm -r vault-prod/out; "+destroy+" --yes --cluster vault-prod", "no last backup can be taken", "--no-backup")
+	running := proctest.Start(a.t, second.command("exec "+destroy+" --no-backup --yes --cluster vault-prod"))
+	running.AwaitOutput(a.t, "Destruction complete")
+	running.Stop(os.Interrupt)
+	a.t.Log(running.Log.String())
+	second.expect(0, "echo vault-prod | "+destroy+" --no-backup", "Destroy complete", "may still cost money",
+		"The seal's key: arn:aws:kms:", "The bucket of the backups: arn:aws:s3:::"+bucket, "vault-prod/alice", "The published images: ami-")
+	a.expectMachines(0, nil)
+	must.Get(a.s3.HeadObject(ctx, &s3.HeadObjectInput{Bucket: aws.String(bucket), Key: aws.String(backupName)}))
+	second.expect(0, `cd vault-prod; terraform state list > ../left; ! grep -v 'data\.\|aws_kms_key\|aws_s3_' ../left`)
+	second.expect(3, "imagebuild status vault-prod", "was destroyed by alice")
+	first.expect(1, "imagebuild up vault-prod --yes", "was destroyed", "!terraform apply")
+
+	// moto refuses to change the Object Lock configuration of a bucket with objects, which S3 allows.
+	first.expect(0, "cd vault-prod; terraform state rm module.vault.aws_s3_bucket_object_lock_configuration.backup")
+	first.expect(0, destroy+" --delete-backups --yes --cluster vault-prod", "after 30 days", "The bucket of Terraform's state", "!The seal's key:")
+	buckets := must.Get(a.s3.ListBuckets(ctx, nil)).Buckets
+	left := must.Get(secrets.ListSecrets(ctx, nil)).SecretList
+	if len(buckets) != 1 || len(left) > 0 || ownImages() != 2 {
+		a.t.Errorf("%d buckets, %d secrets and %d images are left", len(buckets), len(left), ownImages())
+	}
 }

@@ -43,6 +43,7 @@ func (e exit) Error() string { return fmt.Sprint("exit status ", int(e)) }
 
 var commands = map[string]func(*process, context.Context) error{
 	"up":               (*process).up,
+	"destroy":          (*process).destroy,
 	"status":           (*process).status,
 	"unseal":           (*process).unseal,
 	"rekey start":      (*process).startRekey,
@@ -86,6 +87,8 @@ func (p *process) parse(arguments []string) string {
 	flags.StringVar(&p.options.ReplaceKey, "replace-key", "", "")
 	flags.StringVar(&p.options.Restore, "restore", "", "")
 	flags.BoolVar(&p.options.AllowOutdated, "allow-outdated", false, "")
+	flags.BoolVar(&p.options.NoBackup, "no-backup", false, "")
+	flags.BoolVar(&p.options.DeleteBackups, "delete-backups", false, "")
 	flags.DurationVar(&p.options.Timeout, "timeout", 15*time.Second, "")
 	flags.StringSliceVar(&p.nodes, "node", nil, "")
 	flags.StringVar(&p.from, "from", "", "")

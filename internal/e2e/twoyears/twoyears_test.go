@@ -43,6 +43,18 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireJoinBeforeRekey()
 		})
 	})
+	for name, play := range map[string]func(*story){
+		"a destroyed cluster comes back":            (*story).requireRestoreAfterTeardown,
+		"a teardown that cannot back up asks first": (*story).requireChoiceWithoutBackup,
+	} {
+		t.Run(name, func(t *testing.T) {
+			onModel(t, programs, 0, func(s *story) {
+				s.begin(template)
+				s.settle()
+				play(s)
+			})
+		})
+	}
 	t.Run("the oracle notices each loss", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)

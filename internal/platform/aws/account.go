@@ -136,8 +136,16 @@ func (c *client) Publish(ctx context.Context, request publish.Request, keys scal
 }
 
 func (c *client) ImageIsGone(ctx context.Context, id string) bool {
-	// With a filter, an unknown id is no error.
+	images, err := c.findImage(ctx, id)
+	return err == nil && len(images) == 0
+}
+
+// findImage uses a filter, with which an unknown id is no error.
+func (c *client) findImage(ctx context.Context, id string) ([]types.Image, error) {
 	byID := types.Filter{Name: sdk.String("image-id"), Values: []string{id}}
 	found, err := ec2.NewFromConfig(c.config).DescribeImages(ctx, &ec2.DescribeImagesInput{Owners: []string{"self"}, Filters: []types.Filter{byID}})
-	return err == nil && len(found.Images) == 0
+	if err != nil {
+		return nil, err
+	}
+	return found.Images, nil
 }

@@ -41,6 +41,15 @@ func Platform() scalinggroup.Cloud {
 		StoreArgument: storeArgument,
 		Program:       "aws",
 		Precious:      []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
+		Kept: map[string]string{
+			"aws_kms_key.seal":     "The seal's key",
+			"aws_s3_bucket.backup": "The bucket of the backups",
+
+			"aws_s3_bucket_lifecycle_configuration.backup":   "",
+			"aws_s3_bucket_object_lock_configuration.backup": "",
+			"aws_s3_bucket_public_access_block.backup":       "",
+		},
+		AfterDeletion: "AWS deletes the module's key after 30 days. Until then, aws kms cancel-key-deletion brings it back.",
 		OwnQuestions:  questions(),
 		Template:      template,
 		Sample:        sample,

@@ -56,9 +56,11 @@ func (c *client) WriteNotes(ctx context.Context, content []byte) error {
 	return err
 }
 
+func (c *client) tlsSecret() string { return c.bucket + "-tls" }
+
 func (c *client) WriteSecret(ctx context.Context, content []byte) (string, error) {
 	secrets := secretsmanager.NewFromConfig(c.config)
-	name := c.bucket + "-tls"
+	name := c.tlsSecret()
 	value := string(content)
 	created, err := secrets.CreateSecret(ctx, &secretsmanager.CreateSecretInput{Name: &name, SecretString: &value})
 	if err == nil {

@@ -44,6 +44,16 @@ func Platform() scalinggroup.Cloud {
 			"azapi_resource", "azurerm_key_vault", "azurerm_key_vault_key", "azurerm_storage_account",
 			"azurerm_storage_container", "azurerm_user_assigned_identity",
 		},
+		Kept: map[string]string{
+			"azurerm_key_vault.cluster":                "The key vault of the seal's key and the first key shares",
+			"azurerm_key_vault_key.seal":               "The seal's key",
+			"azurerm_storage_account.backup":           "The storage account of the backups",
+			"azurerm_storage_container.backup":         "",
+			"azurerm_storage_management_policy.backup": "",
+			"terraform_data.backup_guard":              "",
+		},
+		AfterDeletion: "Azure retains the module's key vault with its name, the key and the first key shares for 90 days. " +
+			"A new cluster of this name in this resource group recovers it, and then needs docs/guides/new-cluster.md#empty-the-sinks.",
 		OwnQuestions: questions(),
 		Template:     template,
 		Sample:       sample,

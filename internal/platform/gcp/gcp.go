@@ -35,6 +35,14 @@ func Platform() scalinggroup.Cloud {
 			"google_compute_region_instance_group_manager", "google_kms_crypto_key", "google_kms_key_ring",
 			"google_secret_manager_secret", "google_service_account", "google_storage_bucket",
 		},
+		Kept: map[string]string{
+			"google_kms_crypto_key.seal":         "The seal's key",
+			"google_kms_key_ring.seal":           "",
+			"google_secret_manager_secret.share": "The secrets of the first key shares",
+			"google_storage_bucket.backup":       "The bucket of the backups",
+		},
+		AfterDeletion: "Google Cloud destroys the versions of the module's key after 30 days, and charges for them until then. " +
+			"The key ring keeps its name, so a new cluster in this project and region needs another name, or existing_key.",
 		OwnQuestions: questions(),
 		Template:     template,
 		Sample:       sample,

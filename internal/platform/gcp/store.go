@@ -36,9 +36,11 @@ func (c *client) WriteNotes(ctx context.Context, content []byte) error {
 	return c.post(ctx, uploadsAPI+"/"+c.bucket+"/o?uploadType=media&name="+scalinggroup.RecordObject, json.RawMessage(content), nil)
 }
 
+func (c *client) tlsSecret() string { return c.bucket + "-tls" }
+
 func (c *client) WriteSecret(ctx context.Context, content []byte) (string, error) {
 	secrets := "projects/" + c.project + "/secrets"
-	name := c.bucket + "-tls"
+	name := c.tlsSecret()
 	err := c.post(ctx, secretsAPI+secrets+"?secretId="+name, object{"replication": object{"automatic": object{}}}, nil)
 	if err := scalinggroup.Unless(http.StatusConflict, err); err != nil {
 		return "", err

@@ -74,14 +74,25 @@ func (l Lab) Remove(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
+	if err := l.deleteState(ctx); err != nil {
+		return err
+	}
+	if err := backups.AbandonRestore(l.dir); err != nil {
+		return err
+	}
+	return machines.ForgetCluster(l.dir)
+}
+
+// deleteState ends the lab's process, and deletes the files of its machines.
+func (l Lab) deleteState(ctx context.Context) error {
 	if err := l.Stop(ctx); err != nil {
 		return err
 	}
 	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), vm.TicketFiles) // The pattern is valid.
-	for _, name := range append(tickets, backups.ProgressFile, machines.FounderFile, stateDir) {
+	for _, name := range append(tickets, stateDir) {
 		if err := container.RemoveAll(ctx, l.dir.Path(name)); err != nil {
 			return err
 		}
 	}
-	return l.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image} })
+	return nil
 }

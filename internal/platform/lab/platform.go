@@ -142,3 +142,14 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 	listing.BootWarnings = s.engine.warnings()
 	return listing, err
 }
+
+// PlanTeardown ends with what [Lab.Remove] does to the machines.
+func (s provider) PlanTeardown(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Teardown, error) {
+	t, err := s.Provider.PlanTeardown(ctx, r, v)
+	state := r.Dir.Path(stateDir)
+	if _, missing := os.Lstat(state); missing == nil {
+		lab := Lab{r.Dir, s.machines}
+		t.Destroy = append(t.Destroy, clusterdir.Step{Title: "Stop the lab, and delete " + state + ".", Do: lab.deleteState})
+	}
+	return t, err
+}

@@ -55,6 +55,7 @@ func (p *driver) apply(ctx context.Context) error {
 		n.Applied = wanted
 		n.FirstShares = first
 		n.Unfinished = true
+		n.TornDown = false
 	})
 	if err != nil {
 		return err
@@ -93,10 +94,8 @@ func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted tar
 	if err := p.checkUnchanged(ctx, seen, wanted); err != nil {
 		return err
 	}
-	// Terraform leaves this file if it cannot save its state, as after the end of a login.
-	if _, err := os.Stat(p.dir.Path("errored.tfstate")); err == nil {
-		return hints.With(errors.New("the last apply could not save Terraform's state"),
-			"run terraform state push errored.tfstate in the directory, and then delete that file")
+	if err := p.checkStateWasSaved(); err != nil {
+		return err
 	}
 	if err := p.writeVariables(seen.record, wanted, first); err != nil {
 		return err
@@ -106,6 +105,15 @@ func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted tar
 	}
 	if wanted.Size < seen.Applied.Size {
 		return p.liftGuards(ctx, wanted.Size)
+	}
+	return nil
+}
+
+// checkStateWasSaved finds the file that Terraform leaves if it cannot save its state, as after the end of a login.
+func (s *Provider) checkStateWasSaved() error {
+	if _, err := os.Stat(s.dir.Path("errored.tfstate")); err == nil {
+		return hints.With(errors.New("the last apply could not save Terraform's state"),
+			"run terraform state push errored.tfstate in the directory, and then delete that file")
 	}
 	return nil
 }
@@ -145,9 +153,10 @@ func (p *driver) makePlan(ctx context.Context) (savedPlan, error) {
 	return p.savePlan(ctx)
 }
 
-func (p *driver) savePlan(ctx context.Context) (savedPlan, error) {
+func (p *driver) savePlan(ctx context.Context, flags ...string) (savedPlan, error) {
 	var plan savedPlan
-	if err := p.terraform.do(ctx, "plan", "-var-file="+variablesFile, "-out="+planFile); err != nil {
+	arguments := append([]string{"plan", "-var-file=" + variablesFile, "-out=" + planFile}, flags...)
+	if err := p.terraform.do(ctx, arguments...); err != nil {
 		return plan, hints.With(err, planHint)
 	}
 	err := p.terraform.decode(ctx, &plan, "show", "-json", planFile)

@@ -27,6 +27,10 @@ type Cloud struct {
 	Program string
 	// Precious are the types of the resources without which the cluster or its data is lost.
 	Precious []string
+	// Kept are the module's resources that a restore needs, as TYPE.NAME. Each has a description if it costs money.
+	Kept map[string]string
+	// AfterDeletion says in a sentence what the cloud retains of them after they have been deleted.
+	AfterDeletion string
 
 	OwnQuestions []Question
 	// Template defines "backend", "provider" and "arguments" for main.tf.tmpl.
@@ -67,6 +71,15 @@ type Account interface {
 	Publish(context.Context, publish.Request, BootKeys) (id string, err error)
 	// ImageIsGone is true only if the cloud says that a published image no longer exists.
 	ImageIsGone(ctx context.Context, id string) bool
+
+	// DeleteImage need not wait until the image is gone.
+	DeleteImage(ctx context.Context, id string) error
+	// Secrets names those of the shared certificate and of some holders' first shares, unless they go with the module's
+	// resources or with the store. They need not exist.
+	Secrets(holders []string) []string
+	DeleteSecret(ctx context.Context, name string) error
+	// Store describes what CreateStore has made, with the commands that delete it.
+	Store() clusterdir.Task
 }
 
 // Machine is one machine of the group.

@@ -35,22 +35,27 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 		return platform.Listing{}, err
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
-	p := &driver{Provider: s, run: r, view: v, seen: seen}
-	p.terraform = &terraform{run: r, module: s.cloud.Name()}
-	if s.cloud.Environment != nil {
-		p.terraform.environment = s.cloud.Environment(s.root)
-	}
+	p := s.newDriver(r, v, seen)
 	p.wanted, err = p.target(seen.record, v)
 	if err != nil {
 		return platform.Listing{}, err
 	}
 	p.imageIsGone = s.lacksImage(ctx, seen)
 	listing := platform.Listing{Machines: p.listMachines(), Driver: p, Group: p.group(), File: s.dir.Path(RootFile),
-		HadCluster: !p.wanted.Bootstrap, Refusal: p.obstacle(), Warnings: p.warnings()}
+		HadCluster: !p.wanted.Bootstrap, TornDown: seen.TornDown, Refusal: p.obstacle(), Warnings: p.warnings()}
 	if p.wanted.Bootstrap {
 		listing.Finish = []clusterdir.Step{{Title: "Turn the bootstrap off, so that no machine can start a second cluster.", Do: p.apply}}
 	}
 	return listing, nil
+}
+
+func (s *Provider) newDriver(r *clusterdir.Run, v clusterdir.View, seen accountState) *driver {
+	p := &driver{Provider: s, run: r, view: v, seen: seen}
+	p.terraform = &terraform{run: r, module: s.cloud.Name()}
+	if s.cloud.Environment != nil {
+		p.terraform.environment = s.cloud.Environment(s.root)
+	}
+	return p
 }
 
 // listMachines ends with a nameless entry for each machine that the group lacks.
@@ -111,25 +116,36 @@ func hasBootstrapped(v clusterdir.View) bool {
 
 // obstacle returns why nothing must be changed, or nil.
 func (p *driver) obstacle() error {
-	applied := p.seen.Applied
-	isRenamed := applied.Name != p.cluster.Name || applied.Hostname != p.cluster.Hostname
 	switch {
 	case p.seen.offline != nil && (p.wanted.Restore || p.checkNamesToReplace() != nil):
 		return p.seen.offline // Only the cloud can tell which machines exist.
 	case p.seen.offline != nil:
 		return nil // The check of the first step reports it.
 	case !p.seen.hasApplied() && p.allAreSilent():
-		return hints.With(fmt.Errorf("the account has a group %s that this directory has not created", p.cluster.Name),
-			"use that cluster's directory, or give this cluster another name")
-	case p.seen.hasApplied() && isRenamed:
-		return hints.With(fmt.Errorf("the cluster was created as %s with the hostname %s", applied.Name, applied.Hostname),
-			"restore both names in "+p.dir.Path(RootFile))
+		return p.foreignGroupError()
+	case p.checkNotRenamed() != nil:
+		return p.checkNotRenamed()
 	case p.wanted.Restore:
 		return p.restoreObstacle()
-	case applied.Restore && !p.view.Serves():
+	case p.seen.Applied.Restore && !p.view.Serves():
 		return hints.With(errors.New("a restore has not finished"), "run the command again with --restore")
 	}
 	return p.checkNamesToReplace()
+}
+
+func (p *driver) foreignGroupError() error {
+	return hints.With(fmt.Errorf("the account has a group %s that this directory has not created", p.cluster.Name),
+		"use that cluster's directory, or give this cluster another name")
+}
+
+func (p *driver) checkNotRenamed() error {
+	applied := p.seen.Applied
+	isRenamed := applied.Name != p.cluster.Name || applied.Hostname != p.cluster.Hostname
+	if !p.seen.hasApplied() || !isRenamed {
+		return nil
+	}
+	return hints.With(fmt.Errorf("the cluster was created as %s with the hostname %s", applied.Name, applied.Hostname),
+		"restore both names in "+p.dir.Path(RootFile))
 }
 
 func (p *driver) restoreObstacle() error {

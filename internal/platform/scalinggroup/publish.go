@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/publish"
@@ -40,6 +41,9 @@ func (p *driver) publish(ctx context.Context) error {
 	}
 	p.run.Say("The image is " + id + ".")
 	return p.updateRecord(ctx, func(n *record) {
+		if n.ImageID != "" && !slices.Contains(n.EarlierImages, n.ImageID) {
+			n.EarlierImages = append(n.EarlierImages, n.ImageID)
+		}
 		n.RootHash = rootHash
 		n.ImageID = id
 		if wasPublished && n.hasApplied() { // The template still names the deleted image.

@@ -31,9 +31,13 @@ type record struct {
 	Secret      string `json:"tls_secret,omitempty"`  // the reference to it and its key
 	RootHash    string `json:"root_hash,omitempty"`   // of the image that was published last
 	ImageID     string `json:"image_id,omitempty"`
+	// EarlierImages are the ids of the images that were published before.
+	EarlierImages []string `json:"earlier_images,omitempty"`
 
 	Applied    target `json:"applied,omitzero"`
 	Unfinished bool   `json:"unfinished,omitempty"` // that apply has begun, and has not succeeded
+	// TornDown means that only what a restore needs is left of that apply.
+	TornDown bool `json:"torn_down,omitempty"`
 	// Spread is what was applied when up last replaced a machine for the sake of its zone.
 	Spread target `json:"spread,omitzero"`
 

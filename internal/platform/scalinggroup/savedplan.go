@@ -12,6 +12,7 @@ import (
 type savedPlan struct {
 	Changes []struct {
 		Address, Type, Mode string
+		Name                string
 		Module              string `json:"module_address"`
 		Reason              string `json:"action_reason"`
 		Change              struct{ Actions []string }

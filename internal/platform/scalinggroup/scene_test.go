@@ -61,6 +61,11 @@ func (a *fakeAccount) Networks(context.Context) ([]string, error) { return a.net
 
 func (a *fakeAccount) ImageIsGone(_ context.Context, id string) bool { return id == "deleted" }
 
+func (a *fakeAccount) Secrets([]string) []string { return nil }
+func (a *fakeAccount) Store() clusterdir.Task {
+	return clusterdir.Task{Text: "The store", Commands: []string{"delete it"}}
+}
+
 func (a *fakeAccount) WriteNotes(_ context.Context, content []byte) error {
 	a.notes = content
 	return nil
@@ -141,6 +146,7 @@ func (s *scene) silence() { s.view = clusterdir.View{} }
 func (s *scene) cloud() Cloud {
 	return Cloud{
 		Check: account.Cloud{Name: "none"}, Program: "sh", Precious: []string{"terraform_data"},
+		Kept:        map[string]string{"terraform_data.key": "The key"},
 		CheckHolder: Matches("[a-z]+", "consist of letters"), Discovery: func(*Root) string { return "" },
 		Account: func(*Root) Account { return s.account },
 	}

@@ -25,6 +25,8 @@ type driver struct {
 	known   records
 	states  map[string]platform.Power // by address
 	existed bool                      // the cluster
+	// tornDown means that a teardown has deleted the records that are missing.
+	tornDown bool
 	// tasks are what the steps have left to a person so far.
 	tasks []clusterdir.Task
 }
@@ -64,6 +66,7 @@ func (p *driver) load(ctx context.Context) error {
 		return err
 	}
 	p.existed = last.ClusterID != ""
+	p.tornDown = last.Teardown.HasBegun()
 	p.wanted, err = p.ForNewMachines(p.run)
 	if err != nil {
 		return err
@@ -194,7 +197,7 @@ func (p *driver) mayExist(m inventory.Machine) bool {
 		return !r.isVacant()
 	}
 	n := p.view.NodeAt(m.Address)
-	recordsAreLost := p.existed && len(p.known) == 0 && p.states[m.Address] == platform.Unknown
+	recordsAreLost := p.existed && !p.tornDown && len(p.known) == 0 && p.states[m.Address] == platform.Unknown
 	return n.Answers() || nodeclient.MayBeAlive(n.Err) || recordsAreLost
 }
 

@@ -110,6 +110,8 @@ func (m *model) bake() {
 	}
 }
 
+func (m *model) Person() (string, operator.Role) { return "alice", operator.Admin }
+
 func (m *model) ReadSecret(name string) ([]byte, error) { return os.ReadFile(m.dir.Path(name)) }
 
 func (m *model) WriteSecret(name string, content []byte) error {

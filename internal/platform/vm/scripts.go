@@ -61,15 +61,19 @@ func (s scripts) Create(_ context.Context, r *clusterdir.Run, m Machine, volume 
 }
 
 func (s scripts) Destroy(_ context.Context, r *clusterdir.Run, m Machine) ([]clusterdir.Task, error) {
+	action := "Destroy the earlier machine of " + m.Name
+	if r.Options.Destroy {
+		action = "Destroy the machine of " + m.Name
+	}
 	if m.Label == "" {
 		mark := "MAC address is " + m.MAC
 		if s.assignsMAC {
 			mark = "address is " + m.Address
 		}
-		text := fmt.Sprintf("Destroy the earlier machine of %s with its disks, if it exists. Its %s.", m.Name, mark)
+		text := fmt.Sprintf("%s with its disks, if it exists. Its %s.", action, mark)
 		return []clusterdir.Task{{Text: text}}, nil
 	}
-	return s.hand(r, "Destroy the earlier machine of "+m.Name, "destroy-"+m.Label+".sh", m, s.destroy)
+	return s.hand(r, action, "destroy-"+m.Label+".sh", m, s.destroy)
 }
 
 func (s scripts) Tidy(m Machine) error {

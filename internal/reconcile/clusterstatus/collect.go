@@ -39,6 +39,12 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 		c.Warning = control.ContainerWarning
 	}
 	c.checkOwnKeys()
+	c.checkTeardown()
+	if c.State == Destroyed {
+		c.checkRecovery(ctx, shares.Read(r, v))
+		c.adviseAfterTeardown()
+		return c.Report
+	}
 	c.checkNodes(ctx)
 	c.checkExpiry()
 	proofs := shares.Prove(ctx, r, v)

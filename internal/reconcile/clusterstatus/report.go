@@ -23,6 +23,8 @@ const (
 	Down    State = "down"   // nodes answer, and none serves
 	Silent  State = "silent" // no node answers
 	Absent  State = "absent" // no node answers, and the directory knows of no cluster
+	// Destroyed means that no node answers, and that imagebuild destroy has finished.
+	Destroyed State = "destroyed"
 )
 
 // Report is a cluster at one moment.
@@ -39,6 +41,8 @@ type Report struct {
 	Recovery Recovery `json:"recovery"`
 	// Starting means that the state is Absent, but that up is running here or has written seeds.
 	Starting bool `json:"starting,omitempty"`
+	// Teardown is set from the beginning of imagebuild destroy until the cluster is restored.
+	Teardown clusterdir.Teardown `json:"teardown,omitzero"`
 	// Warning is what everybody should know about the platform, even if the cluster is healthy.
 	Warning string `json:"warning,omitempty"`
 	// Expiry contains what has an end date, the earliest first.

@@ -14,6 +14,9 @@ func (r *Report) Headline() string {
 	if r.Starting {
 		return "The cluster " + r.Cluster + " is being started, and no node answers yet."
 	}
+	if r.State == Destroyed {
+		return fmt.Sprintf("The cluster %s was destroyed by %s on %s.", r.Cluster, r.Teardown.Author, r.Teardown.Time.Local().Format(time.DateOnly))
+	}
 	return "The cluster " + r.Cluster + map[State]string{
 		Serving: " serves at " + r.Address,
 		Sealed:  " is sealed.",
@@ -25,6 +28,9 @@ func (r *Report) Headline() string {
 
 // Summary returns rows of a topic and a text. The texts may contain what nodes have sent.
 func (r *Report) Summary() [][]string {
+	if r.State == Destroyed {
+		return [][]string{{"Recoverable", r.describeRecovery()}, {"Last backup", r.age(r.Backup.Taken)}}
+	}
 	rows := [][]string{
 		{"Quorum", r.Quorum.describe()},
 		{"Recoverable", r.describeRecovery()},

@@ -29,16 +29,18 @@ type Fixture struct {
 func Run(t *testing.T, newFixture func(*testing.T) Fixture) {
 	for name, test := range map[string]func(*scenario){
 		"nothing is due": nothingIsDue,
-		"an unreachable member keeps its machine":             unreachableMemberStays,
-		"an unknown name is refused":                          unknownNameIsRefused,
-		"a replacement destroys only its machine":             replacementDestroysOne,
-		"unfetched shares keep a machine":                     sharesKeepAMachine,
-		"shares on the second surplus machine keep the first": sharesKeepBoth,
-		"a dead member keeps both surplus machines":           deadMemberKeepsBoth,
-		"a restore destroys only named machines":              restoreNeedsAllNames,
-		"a cluster that has come back keeps its machines":     returnedClusterStays,
-		"a member at another host is found by its id":         memberIsFoundByID,
-		"the platform's step obeys a refusal":                 stepObeysRefusal,
+		"an unreachable member keeps its machine":                  unreachableMemberStays,
+		"an unknown name is refused":                               unknownNameIsRefused,
+		"a replacement destroys only its machine":                  replacementDestroysOne,
+		"unfetched shares keep a machine":                          sharesKeepAMachine,
+		"shares on the second surplus machine keep the first":      sharesKeepBoth,
+		"a dead member keeps both surplus machines":                deadMemberKeepsBoth,
+		"a restore destroys only named machines":                   restoreNeedsAllNames,
+		"a cluster that has come back keeps its machines":          returnedClusterStays,
+		"a member at another host is found by its id":              memberIsFoundByID,
+		"the platform's step obeys a refusal":                      stepObeysRefusal,
+		"a teardown destroys all machines, and only the cluster's": teardownDestroysOwnMachines,
+		"up starts no cluster in the place of a destroyed one":     destroyedClusterStaysAway,
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { test(newScenario(t, newFixture(t))) })

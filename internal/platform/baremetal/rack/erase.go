@@ -22,6 +22,8 @@ type Erasure struct {
 	Keep int
 	// RisksBackup erases the machine even if it has the only copy of the newest backup.
 	RisksBackup bool
+	// RisksShares erases the machine even if it keeps key shares that nobody has fetched.
+	RisksShares bool
 	// Confirm gets a printable description of what will happen, after all checks and before any change.
 	Confirm func(description string) error
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/install"
 )
 
@@ -38,9 +39,22 @@ type erasureRecord struct {
 	content []byte // that was read
 }
 
+// erasuresDir lies beside the machines' records.
+const erasuresDir = "erasures"
+
 // erasurePath is the path of a record in rack.state/erasures. The suffix is a time, [unfinished], or both.
 func (m *machine) erasurePath(suffix string) string {
-	return filepath.Join(filepath.Dir(m.recordPath), "erasures", m.Name+"_"+suffix+".json")
+	return filepath.Join(filepath.Dir(m.recordPath), erasuresDir, m.Name+"_"+suffix+".json")
+}
+
+// WasErased reports whether an erasure of the machine with a name is recorded as finished.
+func WasErased(inv *inventory.Inventory, name string) bool {
+	files, _ := os.ReadDir(filepath.Join(filepath.Dir(recordPath(inv.Path, name)), erasuresDir)) // It may not exist.
+	return slices.ContainsFunc(files, func(file os.DirEntry) bool {
+		suffix, isOwn := strings.CutPrefix(file.Name(), name+"_")
+		_, err := time.Parse(erasureTime+".json", suffix)
+		return isOwn && err == nil
+	})
 }
 
 const (

@@ -51,3 +51,14 @@ func TestEraseSparesTheOnlyCopyOfTheNewestBackupUnlessItIsAbandoned(t *testing.T
 	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "only copy of the newest backup", "snapshot fetch")
 	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, Confirm: yes}))
 }
+
+func TestEraseForATeardownDoesNotWaitForHolders(t *testing.T) {
+	t.Parallel()
+	s, _ := newCluster(t)
+	s.machines[2].node().Shares.Outstanding = []operator.OutstandingShare{{Owner: "carol", Kind: keyshares.UnsealKey}}
+	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, Confirm: yes}), "key shares of carol")
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, RisksShares: true, Confirm: yes}))
+	if !WasErased(s.Inventory, "m3") || HasSecrets(s.Inventory, "m3") || WasErased(s.Inventory, "m2") {
+		t.Error("the records do not show that only m3 was erased")
+	}
+}

@@ -39,7 +39,11 @@ func (m *machine) holdings(ctx context.Context, e Erasure) (quorum.Holdings, err
 		}
 		s.Node = n
 	}
-	return s.Holdings(ctx, m.say), ctx.Err()
+	h := s.Holdings(ctx, m.say)
+	if e.RisksShares {
+		h.ShareOwners = nil
+	}
+	return h, ctx.Err()
 }
 
 // freshHoldings asks the nodes again. The run's own observed state stays as it is.

@@ -1,0 +1,29 @@
+package clusterstatus
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+)
+
+// checkTeardown believes a node more than the record, because another copy may have restored the cluster.
+func (c *collector) checkTeardown() {
+	record, _ := c.run.Dir.Record() // The other checks report a damaged file.
+	c.Teardown = record.Teardown
+	switch {
+	case c.Teardown.Finished && !slices.ContainsFunc(c.view.Nodes, clusterdir.Node.Answers):
+		c.State = Destroyed
+	case c.Teardown.IsUnfinished():
+		c.ask(fmt.Sprintf("%s has begun to destroy the cluster. An admin should finish that, unless the cluster is to be repaired.", c.Teardown.Author),
+			c.run.Dir.Command("destroy"))
+	}
+}
+
+func (c *collector) adviseAfterTeardown() {
+	if newest := c.Recovery.Backup; newest != nil {
+		c.ask("If the cluster is needed again, an admin restores it.", backups.RestoreCommands(c.run.Dir, *newest)...)
+	}
+	c.ask("An admin can list what is left, and what it costs.", c.run.Dir.Command("destroy", "--dry-run"))
+}
