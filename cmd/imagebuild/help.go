@@ -17,6 +17,7 @@ Start and keep a cluster:
   snapshot   Take, fetch, list, verify and restore backups
   node       Read the logs of nodes, and restart or recover them
   lab        Inject faults and run drills in a lab on this computer
+  destroy    Take a last backup, and tear the cluster down
 
 Act as a key holder:
   shares     Fetch your key share from the nodes
@@ -27,8 +28,7 @@ Examine an image:
   inspect    Show and verify its contents without booting it
   scan       List its known vulnerabilities
 
-Run "imagebuild COMMAND --help" for the arguments and flags of a command.
-Run "imagebuild help commands" for the list of all commands.
+Run "imagebuild COMMAND --help" for details, "imagebuild help commands" for all.
 `
 
 // addHelp makes root's help the first screen, and moves its complete help to the topic "commands".

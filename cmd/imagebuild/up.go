@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/reconcile"
 )
 
-// The further exit codes of up.
+// The further exit codes of up and destroy.
 const (
 	exitHasSteps       = 2
 	exitWaitsForPeople = 3
@@ -97,20 +97,11 @@ func (f *upFlags) run(c *cobra.Command) error {
 		r.Options.NoBackup = true
 	}
 	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
-	confirm := func(plan commandline.Plan) error {
-		resume := r.Progress.Pause()
-		defer resume()
-		plan.Record = c.ErrOrStderr()
-		return commandline.ConfirmPlan(c, plan)
-	}
 	stopProgress := r.Progress.Start()
-	outcome, err := reconcile.Up(c.Context(), r, reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: confirm})
+	outcome, err := reconcile.Up(c.Context(), r, approvalOf(c, r, ""))
 	stopProgress()
-	if errors.Is(err, commandline.ErrPreviewed) {
-		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", r.Dir)}
-	}
 	if err != nil {
-		return err
+		return verdictOfDryRun(r, err)
 	}
 	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(describeOutcome(r, outcome, time.Since(began)))); err != nil {
 		return err
@@ -119,6 +110,25 @@ func (f *upFlags) run(c *cobra.Command) error {
 		return &verdictError{exitWaitsForPeople, errors.New("the cluster is not complete until this is done")}
 	}
 	return nil
+}
+
+// approvalOf asks for yes, or for the name of a cluster unless that is empty.
+func approvalOf(c *cobra.Command, r *clusterdir.Run, cluster string) reconcile.Approval {
+	return reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: func(plan commandline.Plan) error {
+		resume := r.Progress.Pause()
+		defer resume()
+		plan.Record = c.ErrOrStderr()
+		plan.Cluster = cluster
+		return commandline.ConfirmPlan(c, plan)
+	}}
+}
+
+// verdictOfDryRun passes any other error on.
+func verdictOfDryRun(r *clusterdir.Run, err error) error {
+	if errors.Is(err, commandline.ErrPreviewed) {
+		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", r.Dir)}
+	}
+	return err
 }
 
 func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration) string {
@@ -138,14 +148,18 @@ func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration)
 		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(clusterdir.ClusterCA))
 		fmt.Fprintf(&b, "  Log in   eval \"$(%s)\"\n", r.Dir.Command("login"))
 	}
-	if len(o.Tasks) > 0 {
-		b.WriteString("\nTo do:\n")
+	writeTasks(&b, "To do", o.Tasks)
+	return b.String()
+}
+
+func writeTasks(b *strings.Builder, heading string, tasks []clusterdir.Task) {
+	if len(tasks) > 0 {
+		fmt.Fprintf(b, "\n%s:\n", heading)
 	}
-	for _, task := range o.Tasks {
-		fmt.Fprintf(&b, "  * %s\n", task.Text)
+	for _, task := range tasks {
+		fmt.Fprintf(b, "  * %s\n", task.Text)
 		for _, command := range task.Commands {
-			fmt.Fprintf(&b, "      %s\n", command)
+			fmt.Fprintf(b, "      %s\n", command)
 		}
 	}
-	return b.String()
 }

@@ -31,6 +31,9 @@ unprinted:
     internal/operate/attestation/attestation.go --waive: [up]
     internal/operate/attestation/certificate.go --tpm-ca: [up]
 
+    # destroy replaces no machine.
+    internal/reconcile/up.go --replace-machine: [destroy]
+
     # Only a rekey has new holders.
     internal/operate/holder/roster.go --holder: [generate-root start]
     internal/operate/holder/roster.go --threshold: [generate-root start]
