@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -221,16 +220,7 @@ func (d *destroyer) purge() []clusterdir.Step {
 			return ctx.Err()
 		},
 	}
-	forgetting := clusterdir.Step{Title: "Forget the cluster and its key shares, so that up would start an empty one.", Do: d.forget}
+	forgetting := clusterdir.Step{Title: "Forget the cluster, so that up would start an empty one.",
+		Do: func(context.Context) error { return machines.ForgetCluster(d.Dir) }}
 	return slices.Concat([]clusterdir.Step{deletion}, d.teardown.Purge, []clusterdir.Step{forgetting})
-}
-
-// forget keeps the shares while any archive is left that may need them.
-func (d *destroyer) forget(context.Context) error {
-	if len(d.undeleted) == 0 {
-		if err := os.RemoveAll(d.Dir.Path(shares.Dir)); err != nil {
-			return err
-		}
-	}
-	return machines.ForgetCluster(d.Dir)
 }

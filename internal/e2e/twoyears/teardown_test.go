@@ -89,6 +89,6 @@ func (s *story) requireChoiceWithoutBackup() {
 		s.t.Errorf("these files are left: %q", left)
 	}
 	s.expect(admin, destroy+" --delete-backups", 0, "Steps:0")
-	s.settle()
+	s.expect(admin, up, waitsForPeople, "must fetch their key share")
 	s.expectMachines(1)
 }
