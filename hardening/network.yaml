@@ -70,7 +70,7 @@ controls:
       - firewall:
           sets: [api_clients, public_api, cluster_peers, monitoring, load_balancers, log_receivers, acme_servers, operators, egress, resolver, left_out]
           port_sets: [listener_ports]
-          filter: {resolver_port: "${resolver_port}", metadata: ["${metadata_egress}"]}
+          filter: {resolver_port: "${resolver_port}", metadata: ["${metadata_egress}"], record_refused: true}
           inbound:
             - {protocol: udp, source: 67, port: 68}
             - {protocol: udp, source: 547, port: 546}

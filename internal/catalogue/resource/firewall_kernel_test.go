@@ -71,6 +71,8 @@ func TestFirewallInTheKernel(t *testing.T) {
 		{"no rules at all", "flush ruleset", control.Fail},
 		{"a rule has another port", "flush ruleset\n" + strings.Replace(config, "dport 8201", "dport 8202", 1), control.Fail},
 		{"a rule has another set", "flush ruleset\n" + strings.Replace(config, "@monitoring4", "@egress4", 1), control.Fail},
+		{"a refusal is recorded", "add element inet strongroom refused4 { 800 . 192.0.2.1 . 443 }", control.Pass},
+		{"another port is recorded", "flush ruleset\n" + strings.Replace(config, "th dport }", "th sport }", 1), control.Fail},
 		{"a rule has another verdict", "flush ruleset\n" + strings.Replace(config, "ct state invalid drop", "ct state invalid accept", 1), control.Fail},
 		{"a type is more", "flush ruleset\n" + strings.Replace(config, "{ destination-unreachable, echo-request", "{ destination-unreachable, redirect, echo-request", 1), control.Fail},
 		{"a chain has another priority", "flush ruleset\n" + strings.Replace(config, "hook input priority filter", "hook input priority 5", 1), control.Fail},

@@ -1,6 +1,9 @@
 package resource
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // OutboundFilter adds the rules for outbound connections by name and port to a [Firewall], and counts and logs the
 // connections that are refused. While its sets are empty, the rules allow and restrict nothing.
@@ -9,7 +12,12 @@ type OutboundFilter struct {
 	ResolverPort int `yaml:"resolver_port" json:"resolver_port"`
 	// Metadata lists the addresses of the metadata service, which can be restricted to some accounts.
 	Metadata []string `yaml:"metadata" json:"metadata,omitempty"`
+	// RecordRefused keeps the account and the destination of each refused connection in a set for an hour.
+	RecordRefused bool `yaml:"record_refused" json:"record_refused,omitempty"`
 }
+
+// RefusedFor is how long a refused connection stays in its set. Rendered rulesets contain it, so it cannot change.
+const RefusedFor = time.Hour
 
 // resolverMark is on the resolver's own queries. Setting it requires CAP_NET_ADMIN.
 const resolverMark = "meta mark 0x00005352"
@@ -34,6 +42,12 @@ func (f *OutboundFilter) sets() []declaredSet {
 			declaredSet{"egress_names" + v[0], v[1] + " . inet_service" + expiring},
 			declaredSet{"dns_servers" + v[0], v[1] + expiring},
 			declaredSet{"time_servers" + v[0], v[1]})
+	}
+	if f.RecordRefused {
+		const record = "type uid . %s . inet_service\n\t\tsize 256\n\t\tflags dynamic,timeout\n\t\ttimeout %.0fs"
+		sets = append(sets,
+			declaredSet{"refused4", fmt.Sprintf(record, "ipv4_addr", RefusedFor.Seconds())},
+			declaredSet{"refused6", fmt.Sprintf(record, "ipv6_addr", RefusedFor.Seconds())})
 	}
 	return sets
 }
@@ -66,7 +80,10 @@ func (f *OutboundFilter) addTo(chains map[string][]string, allowed []string) {
 		"meta skuid @time_pool_accounts tcp dport 4460 accept",
 		"meta l4proto { tcp, udp } goto refused")
 	chains["dns"] = dns
-	chains["refused"] = []string{
-		"counter", `limit rate 10/minute burst 20 packets log prefix "outbound refused: " level info`, "drop",
+	refused := []string{"counter"}
+	if f.RecordRefused { // These rules have no verdict, because a full set ends them.
+		refused = append(refused,
+			"update @refused4 { meta skuid . ip daddr . th dport }", "update @refused6 { meta skuid . ip6 daddr . th dport }")
 	}
+	chains["refused"] = append(refused, `limit rate 10/minute burst 20 packets log prefix "outbound refused: " level info`, "drop")
 }

@@ -10,12 +10,41 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// concatenation reads a lookup of several fields in a named set: "ip daddr . tcp dport @services". The fields lie in
-// consecutive registers, each padded to four bytes.
+// concatenation reads a lookup of several fields in a named set: "ip daddr . tcp dport @services".
 func (d *ruleDecoder) concatenation(x *expr.Lookup) bool {
-	set, ok := d.sets[x.SetName]
-	if !ok || set.anonymous || x.IsDestRegSet || x.Invert {
+	if x.IsDestRegSet || x.Invert {
 		return false
+	}
+	loads := d.keyOf(x.SetName, x.SourceRegister)
+	if loads == nil {
+		return false
+	}
+	d.match(joinLoads(loads), "", "@"+x.SetName)
+	return true
+}
+
+// record reads "update @refused { meta skuid . ip daddr }". Its key begins with a local account, so no other machine can
+// enter the set in this way. For rules with other keys, see [ruleDecoder.dynset].
+func (d *ruleDecoder) record(x *expr.Dynset) bool {
+	onlyUpdates := x.Operation == unix.NFT_DYNSET_OP_UPDATE && x.SrcRegData == 0 && x.Timeout == 0 && !x.Invert && len(x.Exprs) == 0
+	loads := d.keyOf(x.SetName, x.SrcRegKey)
+	if !onlyUpdates || loads == nil || loads[0].fields[0].name != "meta skuid" {
+		return false
+	}
+	key := joinLoads(loads)
+	for _, l := range key.uses {
+		l.imply()
+	}
+	d.add("update @" + x.SetName + " { " + key.name + " }")
+	return true
+}
+
+// keyOf returns the fields that form a key of a named set, or nil unless there are several. They lie in consecutive
+// registers, each padded to four bytes.
+func (d *ruleDecoder) keyOf(name string, first uint32) []*load {
+	set, ok := d.sets[name]
+	if !ok || set.anonymous {
+		return nil
 	}
 	byOffset := map[int]*load{}
 	for register, l := range d.registers {
@@ -24,17 +53,22 @@ func (d *ruleDecoder) concatenation(x *expr.Lookup) bool {
 		}
 	}
 	var loads []*load
-	start, size := registerOffset(x.SourceRegister), 0
+	start, size := registerOffset(first), 0
 	for size < set.size {
 		l := byOffset[start+size]
 		if l == nil || len(l.fields) != 1 || l.mask != nil || l.size != l.fields[0].typ.size {
-			return false
+			return nil
 		}
 		loads, size = append(loads, l), size+(l.size+3)&^3
 	}
 	if len(loads) < 2 || size != set.size {
-		return false
+		return nil
 	}
+	return loads
+}
+
+// joinLoads marks the parts of a key as used, and returns them as one field.
+func joinLoads(loads []*load) field {
 	var joined field
 	var names []string
 	for _, l := range loads {
@@ -42,8 +76,7 @@ func (d *ruleDecoder) concatenation(x *expr.Lookup) bool {
 		names, joined.uses = append(names, l.fields[0].name), append(joined.uses, l.fields[0].uses...)
 	}
 	joined.name = strings.Join(names, " . ")
-	d.match(joined, "", "@"+x.SetName)
-	return true
+	return joined
 }
 
 // registerOffset returns a register's place in bytes. Registers of 16 bytes and of 4 bytes share the same memory.

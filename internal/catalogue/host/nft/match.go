@@ -99,6 +99,9 @@ func (m *matcher) next() truth {
 	case "comment":
 		m.skip(1)
 		return yes
+	case "update": // It ends the rule if the packet has no account, or if the set is full.
+		m.skip(slices.Index(m.words, "}") + 1)
+		return maybe
 	case "log":
 		for slices.Contains(logOptions, m.first()) {
 			m.skip(2)

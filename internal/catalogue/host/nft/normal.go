@@ -25,7 +25,7 @@ import (
 //	icmp type echo-request            icmpv6 type { nd-neighbor-solicit, nd-router-advert }
 //	ct state vmap { established : accept, new : jump api }
 //	meta skuid 0                      ip daddr . tcp dport @set  redirect to :53
-//	dnat to 10.88.0.2:8200
+//	dnat to 10.88.0.2:8200            update @set { meta skuid . ip daddr }
 //	limit rate 5/second burst 5 packets
 //	log prefix "drop: " level info
 //	counter                           counter name "api"         comment "of iptables"

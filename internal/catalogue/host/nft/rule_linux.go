@@ -520,6 +520,9 @@ func (d *ruleDecoder) lookup(x *expr.Lookup) {
 
 // dynset reads "add @seen { ip saddr }" as far as an evaluation needs it: the set, and the field that is added.
 func (d *ruleDecoder) dynset(x *expr.Dynset) {
+	if d.record(x) {
+		return
+	}
 	text := "dynset " + x.SetName
 	adds := x.Operation == unix.NFT_DYNSET_OP_ADD || x.Operation == unix.NFT_DYNSET_OP_UPDATE
 	if key, ok := d.registers[x.SrcRegKey]; ok && adds && len(key.fields) == 1 && key.mask == nil {

@@ -2,6 +2,12 @@
 // can be compared with the expected ones as text.
 package nft
 
+import (
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
 // Ruleset is the nftables state of the host's network namespace. Rules are in the
 // normal form of NormalRule.
 type Ruleset struct {
@@ -34,4 +40,19 @@ type Chain struct {
 type Set struct {
 	Name     string   `json:"name"`
 	Elements []string `json:"elements"`
+}
+
+// Contains reports whether a set of addresses, or of addresses with single ports, contains a destination.
+func (s Set) Contains(to netip.AddrPort) bool {
+	for _, element := range s.Elements {
+		addresses, port, hasPort := strings.Cut(element, " . ")
+		if hasPort && port != strconv.Itoa(int(to.Port())) {
+			continue
+		}
+		i, ok := addressType(to.Addr().BitLen() / 8).interval(addresses)
+		if ok && addressesOf(i.addresses()).Contains(to.Addr()) {
+			return true
+		}
+	}
+	return false
 }
