@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/outbound"
 )
 
 func operatorCommand() *cobra.Command {
@@ -96,5 +97,10 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 	}
 	e.ExportRecovery(func() map[string]time.Time { return nodestatus.RecoveryEvidence("/", keys.Required()) })
 	go keys.Run(ctx)
-	go (&nodestatus.Collector{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Clock: systemClock(), Log: log}).Run(ctx)
+	blocked := func(ctx context.Context) ([]node.BlockedConnection, error) {
+		return outbound.Blocked(ctx, "/", own.server.Account)
+	}
+	go (&nodestatus.Collector{
+		Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Clock: systemClock(), Blocked: blocked, Log: log,
+	}).Run(ctx)
 }

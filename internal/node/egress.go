@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // EgressRule is an entry of firewall.egress. It has either a name or a network.
@@ -26,6 +27,27 @@ func (r EgressRule) String() string {
 		return "[" + r.Network.String() + "]" + port
 	}
 	return r.Network.String() + port
+}
+
+// BlockedConnection is a destination that the server has tried to reach, and that the firewall does not allow.
+type BlockedConnection struct {
+	To netip.AddrPort `json:"to"`
+	// Names are those for which the node's resolver has returned the address at that time.
+	Names []string  `json:"names,omitempty"`
+	Last  time.Time `json:"last"` // attempt
+}
+
+// Entry returns the narrowest entry of firewall.egress that allows the connection, or "" if there is none. It contains the
+// name only if no other name can be meant.
+func (b BlockedConnection) Entry() string {
+	entry := b.To.String()
+	if len(b.Names) == 1 && isDNSName(b.Names[0]) {
+		entry = b.Names[0] + ":" + strconv.Itoa(int(b.To.Port()))
+	}
+	if _, problem, _ := parseEgress(entry); problem != "" || !b.To.IsValid() {
+		return ""
+	}
+	return entry
 }
 
 func egressRule(key, text string) (string, error) {

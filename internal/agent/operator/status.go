@@ -55,6 +55,8 @@ type NodeStatus struct {
 	Binding *binding.Status `json:"binding,omitempty"`
 	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
 	Backups *BackupStatus `json:"backups,omitempty"`
+	// Blocked are the server's connections that the firewall has refused lately. Nodes of earlier releases report none.
+	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
 
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`

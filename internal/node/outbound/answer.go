@@ -30,7 +30,7 @@ func (r *Resolver) serve(w dns.ResponseWriter, query *dns.Msg) {
 	network := w.LocalAddr().Network()
 	var answer *dns.Msg
 	if r.queries.Add(1) <= maxQueries && len(query.Question) == 1 {
-		answer = r.resolve(query, network)
+		answer = r.answerClient(query, network)
 	}
 	if answer == nil {
 		answer = new(dns.Msg).SetRcode(query, dns.RcodeServerFailure)
@@ -44,6 +44,18 @@ func (r *Resolver) serve(w dns.ResponseWriter, query *dns.Msg) {
 	}
 	answer.Compress = true
 	_ = w.WriteMsg(answer) // the client asks again
+}
+
+// answerClient returns nil if no server has answered.
+func (r *Resolver) answerClient(query *dns.Msg, network string) *dns.Msg {
+	if isAboutLookups(query.Question[0]) {
+		return r.lookups.answer(query)
+	}
+	answer := r.resolve(query, network)
+	if answer != nil {
+		r.lookups.note(query.Question[0], answer)
+	}
+	return answer
 }
 
 // resolve forwards a query, and opens the firewall for the answer. It returns nil if no server has answered. Names

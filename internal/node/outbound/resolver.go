@@ -18,8 +18,6 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
-
-	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Resolver is hostcheck-outbound.service.
@@ -33,6 +31,7 @@ type Resolver struct {
 	Keep time.Duration
 
 	sets      sets
+	lookups   lookups
 	servers   atomic.Pointer[nameServers]
 	preferred atomic.Uint32 // the index of the server that answered last
 	queries   atomic.Int32  // in progress
@@ -115,8 +114,7 @@ func (r *Resolver) maintain(ctx context.Context, haveIPv6 bool) error {
 		if err != nil {
 			return err
 		}
-		content, _ := text.ReadFileUpTo(filepath.Join(r.Root, "/etc/resolv.conf"), 1<<20) // no servers: no redirection
-		servers := parseResolvConf(content)
+		servers := readResolvConf(r.Root) // no servers: no redirection
 		changed := !reflect.DeepEqual(r.servers.Swap(&servers), &servers) || plan != before
 		lapsed, err := r.sets.restrict(restrictionsOf(plan, servers, readTimeServers(r.Root), haveIPv6), r.Lease)
 		if err != nil {

@@ -27,6 +27,12 @@ func directives(content []byte, each func(keyword string, arguments []string)) {
 	}
 }
 
+// readResolvConf takes a file that cannot be read for empty.
+func readResolvConf(root string) nameServers {
+	content, _ := text.ReadFileUpTo(filepath.Join(root, "/etc/resolv.conf"), 1<<20)
+	return parseResolvConf(content)
+}
+
 func parseResolvConf(content []byte) (n nameServers) {
 	directives(content, func(keyword string, arguments []string) {
 		switch keyword {

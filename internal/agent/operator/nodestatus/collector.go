@@ -36,18 +36,20 @@ const (
 	membersFreshFor = 2 * time.Second
 	membersTimeout  = 3 * time.Second
 	lookInterval    = time.Minute
+	blockedTimeout  = 2 * time.Second
 )
 
 // answer is what the agent writes to each connection.
 type answer struct {
-	Verdict *operator.Verification `json:"verdict"`
-	Join    *operator.JoinStatus   `json:"join"`
-	Members *operator.Members      `json:"members"` // nil unless they are current
-	Expiry  []expiry.Entry         `json:"expiry"`
-	Shares  operator.SharesStatus  `json:"shares"`
-	Backups *operator.BackupStatus `json:"backups"`
-	Clock   *timekeeper.State      `json:"clock"`
-	Problem string                 `json:"problem"` // why a part is missing
+	Verdict *operator.Verification   `json:"verdict"`
+	Join    *operator.JoinStatus     `json:"join"`
+	Members *operator.Members        `json:"members"` // nil unless they are current
+	Expiry  []expiry.Entry           `json:"expiry"`
+	Shares  operator.SharesStatus    `json:"shares"`
+	Backups *operator.BackupStatus   `json:"backups"`
+	Clock   *timekeeper.State        `json:"clock"`
+	Blocked []node.BlockedConnection `json:"blocked"`
+	Problem string                   `json:"problem"` // why a part is missing
 }
 
 // Collector is the agent's part of the status.
@@ -58,6 +60,7 @@ type Collector struct {
 	Token      func() []byte // empty while the agent has none
 	Keys       *KeyWatch
 	Clock      timekeeper.Clock
+	Blocked    func(context.Context) ([]node.BlockedConnection, error)
 	Log        *slog.Logger
 
 	members []operator.Member
@@ -103,6 +106,7 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	if reading, err := in.Clock.Read(); err == nil {
 		a.Clock = &reading.State
 	}
+	a.Blocked = in.readBlocked(ctx)
 	if d := in.Exporter.Report(); d != nil {
 		a.Verdict = summarize(d, d.Verdict, d.Blocking())
 	}
@@ -117,6 +121,17 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	}
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
 	_ = json.NewEncoder(conn).Encode(a) // the worker reports a failure
+}
+
+// readBlocked only logs an error, because nothing is wrong with a node that lacks this list.
+func (in *Collector) readBlocked(ctx context.Context) []node.BlockedConnection {
+	ctx, cancel := context.WithTimeout(ctx, blockedTimeout)
+	defer cancel()
+	blocked, err := in.Blocked(ctx)
+	if err != nil {
+		in.Log.WarnContext(ctx, "cannot describe all blocked connections", "error", err)
+	}
+	return blocked
 }
 
 // readMembers asks the server unless it was asked within the given time. It leaves nil if there is no answer.
@@ -180,6 +195,7 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 	s.Shares = a.Shares
 	s.Backups = a.Backups
 	s.Clock = a.Clock
+	s.Blocked = a.Blocked
 	if a.Problem != "" {
 		return errors.New(a.Problem)
 	}
