@@ -51,6 +51,7 @@ func (c *Config) checkReach(file *hclfile.Block) {
 	})
 	ifPresent(file.Block("logs"), func(at *hclfile.Block) {
 		receivers := list("log_receivers", c.Firewall.LogReceivers)
+		receivers.implied = c.StrictEgress()
 		receivers.neededBy(at.Start(), "logs", "the address of the receiver")
 		receivers.url(at.Key("receiver"), c.Logs.Receiver)
 	})

@@ -36,7 +36,6 @@ func refusedByEarlier(content []byte, config *node.Config, schema hclfile.Schema
 	const plainText = "save the file as UTF-8, without no-break spaces"
 	switch {
 	case diagnostics.HasErrors() && !unknown.spellings: // Its nodes read this syntax, which only the parser here does not.
-		return nil
 	case diagnostics.HasErrors() && config.Server != nil: // its content has another syntax
 		e.refuse(hcl.Range{}, "the server block", "remove it")
 	case diagnostics.HasErrors():
@@ -46,6 +45,7 @@ func refusedByEarlier(content []byte, config *node.Config, schema hclfile.Schema
 	default:
 		e.checkBody(nil, file.Body.(*hclsyntax.Body), schema)
 	}
+	e.checkReceiver(config)
 	slices.SortFunc(e.found, func(a, b Finding) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
 	return e.found
 }
@@ -56,6 +56,20 @@ func (e *earlier) refuse(at hcl.Range, what, remedy string) {
 		Message: "the image was baked by a release that does not know " + what,
 		Hint:    remedy + ", or bake the image again with this release",
 	})
+}
+
+// checkReceiver finds a log receiver that only strict egress allows.
+func (e *earlier) checkReceiver(config *node.Config) {
+	if !e.unknown.logReceiver || config.Logs == nil {
+		return
+	}
+	networks := config.Firewall.LogReceivers.Prefixes()
+	address, err := netip.ParseAddr(node.Host(config.Logs.Receiver))
+	needsOwnEntry := err == nil && !address.IsLoopback()
+	hasOwnEntry := slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(address) })
+	if len(networks) == 0 || needsOwnEntry && !hasOwnEntry {
+		e.refuse(hcl.Range{}, "that strict egress allows the log receiver", "add its address to firewall.log_receivers")
+	}
 }
 
 func (e *earlier) checkBody(place []string, body *hclsyntax.Body, schema hclfile.Schema) {

@@ -69,3 +69,30 @@ func TestStatedLevelDecidesWhatAnImageAccepts(t *testing.T) {
 		t.Errorf("got %q, want a refusal of the server block", got)
 	}
 }
+
+func TestStrictEgressAllowsTheLogReceiverUnlessTheImageIsEarlier(t *testing.T) {
+	today := defaultImage(t)
+	today.Parameters = maps.Clone(today.Parameters)
+	today.Parameters["log_shipping"] = "journal-upload"
+	today.StatedLevel = feature.Current
+	earlier := today
+	earlier.StatedLevel = feature.KeyHolders
+	for _, c := range []struct {
+		host, listed  string
+		earlierAllows bool
+	}{
+		{"logs.example.net", "", false},
+		{"logs.example.net", `"10.3.0.8"`, true},
+		{"10.3.0.8", `"10.3.0.9"`, false},
+		{"10.3.0.8", `"10.3.0.0/24"`, true},
+	} {
+		content := addresses + "firewall {\nstrict_egress = true\nlog_receivers = [" + c.listed + "]\n}\n" +
+			`logs { receiver = "https://` + c.host + `:19532" }`
+		if got := mistakes(t, content, today); got != "" {
+			t.Errorf("%+v: got %q", c, got)
+		}
+		if got := mistakes(t, content, earlier); strings.Contains(got, "firewall.log_receivers") == c.earlierAllows {
+			t.Errorf("%+v, earlier: got %q", c, got)
+		}
+	}
+}

@@ -21,6 +21,7 @@ type addition struct {
 	encodings    bool     // UTF-16, and the line breaks of old Macs
 	holders      bool     // SSH keys and hardware keys, and secrets without a sink
 	spellings    bool     // see earlier.checkSpelling
+	logReceiver  bool     // see earlier.checkReceiver
 }
 
 // additions are in the order of the releases. A test fails for a name in the schema that is neither here nor in the
@@ -60,6 +61,8 @@ var additions = []addition{
 	{ // not released yet
 		level: feature.StoreCA,
 		names: []string{"snapshot.sink.*.ca_pem", "bootstrap.lock_store.*.ca_pem"},
+
+		logReceiver: true,
 	},
 }
 
@@ -78,6 +81,7 @@ func unknownTo(level feature.Level) (unknown *addition) {
 		unknown.encodings = unknown.encodings || a.encodings
 		unknown.holders = unknown.holders || a.holders
 		unknown.spellings = unknown.spellings || a.spellings
+		unknown.logReceiver = unknown.logReceiver || a.logReceiver
 	}
 	return unknown
 }
