@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,7 @@ type scanFlags struct {
 	scan.Options
 	format         *string
 	output, failOn string
+	downloadTo     string
 	actions        []string
 	quiet          bool
 }
@@ -29,15 +31,13 @@ type scanFlags struct {
 func newScanCommand() *cobra.Command {
 	var f scanFlags
 	c := &cobra.Command{
-		Use:   "scan IMAGE",
+		Use:   "scan [IMAGE]",
 		Short: "List the known vulnerabilities of an image, and those that a new bake removes",
 		Long: `scan compares the Debian packages, the kernel, the server, its plugins and hostcheck with downloaded advisories in the
-OSV format. It does not use the network. IMAGE is the output directory of a bake, one of its SBOMs, or any other file
-that inspect supports. Download the three feeds first:
+OSV format. IMAGE is the output directory of a bake, one of its SBOMs, or any other file that inspect supports.
 
-  curl -fo debian.zip https://osv-vulnerabilities.storage.googleapis.com/Debian/all.zip
-  curl -fo go.zip https://osv-vulnerabilities.storage.googleapis.com/Go/all.zip
-  curl -fo bitnami.zip https://osv-vulnerabilities.storage.googleapis.com/Bitnami/all.zip
+--download-feeds gets the feeds for Debian, Go and Bitnami from osv-vulnerabilities.storage.googleapis.com, and the scan
+then uses them. Without IMAGE, it only downloads them. Without that flag, scan does not use the network.
 
 Each finding has an action: bake (Debian has a fix), upgrade (the server or another program has a fixed release), assess
 (the feeds cannot decide), rebuild (a program's vendor has to update a library) or none (nobody has a fix).
@@ -47,12 +47,18 @@ built without or that the image's controls forbid, and the format openvex states
 The JSON output has the schema ` + scan.Schema + `.
 
 The exit status is 0 if the scan is complete and no finding meets --fail-on, 1 if a finding meets it, and 64 for a usage
-error. It is 2 if the image cannot be read, or if a feed is missing, damaged or too old, or does not cover the image.`,
-		Example: `  imagebuild scan out/image --feed debian.zip --feed go.zip --feed bitnami.zip
+error. It is 2 if the image cannot be read, or if a feed cannot be downloaded, is missing, damaged or too old, or does
+not cover the image.`,
+		Example: `  imagebuild scan out/image --download-feeds feeds
+  imagebuild scan --download-feeds prod/out/feeds
   imagebuild scan out/image --feed feeds --fail-on medium --only-actions bake,upgrade,assess --quiet
   imagebuild scan out/image --feed feeds --cve-list cvelistV5 --format openvex --output image.openvex.json`,
 		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 1 {
+			onlyDownloads := len(args) == 0 && f.downloadTo != ""
+			if onlyDownloads && c.Flags().NFlag() > 1 { // A job that has lost its image must not pass.
+				return &usageError{c.CommandPath(), errors.New("without an image, --download-feeds must be the only flag")}
+			}
+			if len(args) != 1 && !onlyDownloads {
 				return &usageError{c.CommandPath(), fmt.Errorf("want one image, got %d", len(args))}
 			}
 			return nil
@@ -61,6 +67,9 @@ error. It is 2 if the image cannot be read, or if a feed is missing, damaged or 
 			if err := f.check(); err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
+			if err := f.download(c); err != nil || len(args) == 0 {
+				return err
+			}
 			return f.run(c, args[0])
 		},
 	}
@@ -68,6 +77,7 @@ error. It is 2 if the image cannot be read, or if a feed is missing, damaged or 
 	outputFlag(c, &f.output)
 	feedFlags(c, &f.Options)
 	flags := c.Flags()
+	flags.StringVar(&f.downloadTo, "download-feeds", "", "download the public feeds to `DIR`, and use it as a feed")
 	flags.StringVar(&f.failOn, "fail-on", "",
 		"exit with 1 if a finding has at least this `SEVERITY`: negligible, low, medium, high or critical")
 	commandline.Complete(c, "fail-on", feed.Severities()...)
@@ -104,8 +114,9 @@ func checkMaxAge(o scan.Options) error {
 // check reports all mistakes in the flags at once.
 func (f *scanFlags) check() (err error) {
 	mistakes := []error{checkMaxAge(f.Options)}
-	if len(f.Feeds) == 0 {
-		mistakes = append(mistakes, errors.New("--feed is required: name the downloaded OSV feeds for Debian, Go and Bitnami"))
+	if len(f.Feeds) == 0 && f.downloadTo == "" {
+		mistakes = append(mistakes,
+			errors.New("--feed is required: name the OSV feeds for Debian, Go and Bitnami, or get them with --download-feeds DIR"))
 	}
 	if f.failOn != "" {
 		if f.FailOn, err = feed.ParseSeverity(f.failOn); err != nil {
@@ -124,6 +135,25 @@ func (f *scanFlags) check() (err error) {
 		mistakes = append(mistakes, fmt.Errorf("--server-version: %q is not a version such as 1.21.1", f.ServerVersion))
 	}
 	return errors.Join(mistakes...)
+}
+
+// download does nothing without the flag.
+func (f *scanFlags) download(c *cobra.Command) error {
+	if f.downloadTo == "" {
+		return nil
+	}
+	say := sayTo(c.ErrOrStderr())
+	if f.quiet {
+		say = func(string) {}
+	}
+	if err := scan.DownloadFeeds(c.Context(), f.downloadTo, say); err != nil {
+		return &verdictError{exitUnknown, fmt.Errorf("download the feeds: %w", err)}
+	}
+	say("The feeds are in " + f.downloadTo + ".")
+	if !slices.Contains(f.Feeds, f.downloadTo) {
+		f.Feeds = append(f.Feeds, f.downloadTo)
+	}
+	return nil
 }
 
 func (f *scanFlags) run(c *cobra.Command, image string) error {

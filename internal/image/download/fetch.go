@@ -103,8 +103,7 @@ func (c client) download(ctx context.Context, address, path string, limit int64)
 	h := sha256.New()
 	t := transfer{client: c, address: address, limit: limit, to: io.MultiWriter(f, h), resumes: true, rewind: func() error {
 		h.Reset()
-		_, err := f.Seek(0, io.SeekStart)
-		return errors.Join(err, f.Truncate(0))
+		return empty(f)
 	}}
 	if err := t.complete(ctx); err != nil {
 		return "", err

@@ -139,7 +139,7 @@ func (r *Report) coverServer(c component, found []Finding, advisories *feed.Feed
 // downloadOf says where to get the feed for an ecosystem.
 func downloadOf(ecosystem string) string {
 	database, _, _ := strings.Cut(ecosystem, ":")
-	return "download https://osv-vulnerabilities.storage.googleapis.com/" + database + "/all.zip"
+	return "download " + urlOf(database)
 }
 
 // gapIn returns why a feed cannot show that an image is clean, or "".

@@ -54,6 +54,16 @@ func listFiles(ctx context.Context, name string) (*files, error) {
 	return all, nil
 }
 
+// HasRecords reports whether a download can be opened, and contains a JSON file. It reads none of them.
+func HasRecords(ctx context.Context, name string) bool {
+	all, err := listFiles(ctx, name)
+	if err != nil {
+		return false
+	}
+	defer all.close()
+	return len(all.list) > 0
+}
+
 func (all *files) close() {
 	for _, a := range all.archives {
 		a.Close()
