@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/reconcile/clusterstatus"
 )
@@ -35,7 +36,10 @@ The line "Recoverable" says whether the cluster could be restored if all its mac
 backup in DIR/backups or in an object store, the keys that open it, enough proven key shares or the seal, an image, and
 a directory that is committed if it is in git. Whatever is missing, old or unknown is something to do.
 
-If DIR/` + clusterstatus.FeedsDir + ` contains the feeds of "imagebuild scan", or with --feed, it counts the known vulnerabilities too.
+If a node's firewall has blocked a connection of the server in the last hour, status names the destination and the line
+that allows it. That does not change the exit code.
+
+After "imagebuild scan --download-feeds DIR/` + clusterstatus.FeedsDir + `", or with --feed, it counts the known vulnerabilities too.
 The JSON output has the schema ` + clusterstatus.Schema + `.
 
 Exit codes:
@@ -93,14 +97,21 @@ func printOverview(w io.Writer, r *clusterstatus.Report) error {
 			return err
 		}
 	}
+	if err := printTasks(w, "Blocked connections", r.BlockedConnections()); err != nil {
+		return err
+	}
+	return printTasks(w, "To do", r.Tasks)
+}
+
+func printTasks(w io.Writer, heading string, tasks []clusterdir.Task) error {
 	var lines []string
-	for _, task := range r.Tasks {
+	for _, task := range tasks {
 		lines = append(lines, "* "+task.Text)
 		for _, command := range task.Commands {
 			lines = append(lines, "    "+command)
 		}
 	}
-	return printStatusSection(w, "To do", lines)
+	return printStatusSection(w, heading, lines)
 }
 
 // overviewRows returns some columns of the table of node status.

@@ -24,6 +24,19 @@ func TestStatusExitsWithZeroOnlyIfAllIsWell(t *testing.T) {
 	}
 }
 
+func TestBlockedConnectionIsShownAndLeavesTheExitCode(t *testing.T) {
+	r := &clusterstatus.Report{State: clusterstatus.Serving, Blocked: &clusterstatus.Blocked{
+		Destinations: []clusterstatus.Destination{{Entry: "10.4.0.7:636", Names: []string{"\x1b[2J"}}},
+		Remedy:       []clusterdir.Task{{Text: "Write:", Commands: []string{`egress = ["10.4.0.7:636"]`}}},
+	}}
+	var printed strings.Builder
+	must.NoError(t, errors.Join(printOverview(&printed, r), overviewVerdict(r)))
+	_, section, _ := strings.Cut(printed.String(), "Blocked connections:")
+	if !strings.Contains(section, ` egress = ["10.4.0.7:636"]`+"\n") || strings.Contains(section, "\x1b") {
+		t.Errorf("got %q", printed.String())
+	}
+}
+
 func TestStatusShowsNodesAndTasksWithoutControlCharacters(t *testing.T) {
 	active := &operator.NodeStatus{
 		Server:  operator.ServerStatus{State: operator.ServerActive, Version: "2.0.4"},

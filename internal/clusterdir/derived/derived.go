@@ -25,6 +25,8 @@ type Facts struct {
 
 	Recipients  []StatedRecipients
 	FirstShares []StatedShares
+	// Egress has several lists if machines have their own.
+	Egress []StatedEgress
 	// Differences are those that only the platform can find.
 	Differences Differences
 }

@@ -35,6 +35,10 @@ func (s *Inventory) readFacts() derived.Facts {
 		root := parseDocument(s.Written.Stated(&m)).root
 		f.Recipients = append(f.Recipients, s.statedRecipients(root.child("snapshot"), derived.Backups)...)
 		f.Recipients = append(f.Recipients, s.statedRecipients(root.child("recovery"), derived.RecoveryKeys)...)
+		egress := s.statedEgress(m, root)
+		if !slices.ContainsFunc(f.Egress, func(other derived.StatedEgress) bool { return other.Place == egress.Place }) {
+			f.Egress = append(f.Egress, egress)
+		}
 		if m.Config.Bootstrap != nil {
 			f.FirstShares = append(f.FirstShares, s.statedShares(m, root.line("bootstrap")))
 		}
@@ -59,6 +63,18 @@ func (s *Inventory) statedRecipients(block *section, of derived.Encrypted) []der
 		return nil
 	}
 	return []derived.StatedRecipients{{Place: s.at(block.line("recipients")), Of: of, Keys: block.list("recipients"), GainsPresent: true, LosesRetired: true}}
+}
+
+func (s *Inventory) statedEgress(m inventory.Machine, root *section) derived.StatedEgress {
+	firewall := root.child("firewall")
+	switch {
+	case firewall == nil:
+		return derived.StatedEgress{Place: s.at(m.Line()), AbsentFrom: "a new firewall block in the node block of the machine"}
+	case !firewall.has("egress"):
+		return derived.StatedEgress{Place: s.at(root.line("firewall")), AbsentFrom: "the firewall block"}
+	}
+	entries, isPlain := firewall.literals("egress")
+	return derived.StatedEgress{Place: s.at(firewall.line("egress")), Entries: entries, IsExpression: !isPlain}
 }
 
 func (s *Inventory) statedShares(m inventory.Machine, line int) derived.StatedShares {

@@ -22,6 +22,7 @@ func (s *Provider) Facts() derived.Facts {
 	f := derived.Facts{
 		Hostname: hostname, NodeNames: []derived.NodeName{{Name: hostname, Entry: hostname}}, Discovery: s.cloud.Discovery(s.root),
 		FirstShares: []derived.StatedShares{s.statedShares()}, Differences: s.compareRevoked(),
+		Egress: []derived.StatedEgress{s.statedEgress()},
 	}
 	if stated, isKnown := s.root.stated(recipientsArgument); isKnown {
 		f.Recipients = []derived.StatedRecipients{{
@@ -32,6 +33,15 @@ func (s *Provider) Facts() derived.Facts {
 		f.Differences = append(f.Differences, derived.Difference{Err: err, Effect: derived.BlocksFirstStart})
 	}
 	return f
+}
+
+func (s *Provider) statedEgress() derived.StatedEgress {
+	const argument = "egress"
+	if !s.root.Has(argument) {
+		return derived.StatedEgress{Place: s.root.place(argument), AbsentFrom: "the module block"}
+	}
+	list, isPlain := s.root.values[argument].([]any)
+	return derived.StatedEgress{Place: s.root.place(argument), Entries: texts(list), IsExpression: !isPlain}
 }
 
 const deriveHint = "or let up derive the value: docs/reference/directory-cloud.md#derived-arguments"

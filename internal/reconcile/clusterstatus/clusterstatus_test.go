@@ -241,6 +241,16 @@ var situations = []struct {
 	{"vulnerable", func(c *cluster) { c.addFeed(c.image.Version, "3.5.1-1") }, Serving, 1, []string{"1 known", "1 with a fix", "--update"}},
 	{"fixed", func(c *cluster) { c.addFeed(c.image.Version, "3.5.2-1") }, Serving, 0, []string{"0 known"}},
 	{"fixed in another image", func(c *cluster) { c.addFeed("9", "3.5.2-1") }, Serving, 1, []string{"the scan is incomplete"}},
+	{"no feeds", func(*cluster) {}, Serving, 0, []string{"run: imagebuild scan --download-feeds /", "/out/feeds]"}},
+	{"damaged feed", func(c *cluster) {
+		c.addFeed(c.image.Version, "3.5.2-1")
+		c.write(FeedsDir+"/debian.zip", nil)
+	}, Serving, 1, []string{"cannot be scanned", "[imagebuild scan --download-feeds /"}},
+	{"missing feed", func(c *cluster) {
+		c.addFeed(c.image.Version, "3.5.2-1")
+		other := scantest.Feed(c.t, scantest.Advisory{ID: "CVE-2099-0002", Ecosystem: "Go", Package: "x"})
+		c.write(FeedsDir+"/debian.zip", must.Get(os.ReadFile(other)))
+	}, Serving, 1, []string{"no feed covers Debian", "[imagebuild scan --download-feeds /"}},
 	{"feed without an SBOM", func(c *cluster) { c.write(FeedsDir+"/x.zip", nil) }, Serving, 1, []string{"Vulnerabilities unknown"}},
 }
 

@@ -40,6 +40,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	}
 	c.checkOwnKeys()
 	c.checkNodes(ctx)
+	c.checkBlocked()
 	c.checkExpiry()
 	proofs := shares.Prove(ctx, r, v)
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)
@@ -56,13 +57,13 @@ func (c *collector) ask(text string, commands ...string) {
 	c.Tasks = append(c.Tasks, clusterdir.Task{Text: text, Commands: commands})
 }
 
-func (c *collector) cannot(what string, err error) {
+func (c *collector) cannot(what string, err error, commands ...string) {
 	problem, hint := hints.Split(err.Error())
 	text := what + ": " + problem + "."
 	if hint != "" {
 		text += " Remedy: " + hint
 	}
-	c.ask(strings.Join(strings.Fields(text), " "))
+	c.ask(strings.Join(strings.Fields(text), " "), commands...)
 }
 
 func (c *collector) up(flags ...string) string { return c.run.Dir.Command("up", flags...) }

@@ -18,11 +18,16 @@ const (
 )
 
 func (c *collector) scan(ctx context.Context, o scan.Options) {
-	if len(o.Feeds) == 0 && c.has(FeedsDir) {
+	var download []string // Feeds that a flag names may come from anywhere.
+	if len(o.Feeds) == 0 {
 		o.Feeds = []string{c.run.Dir.Path(FeedsDir)}
+		download = []string{clusterdir.Quote("imagebuild", "scan", "--download-feeds", o.Feeds[0])}
+		if !c.has(FeedsDir) {
+			c.DownloadFeeds = download[0]
+			return
+		}
 	}
-	nothingIsBaked := c.State == Absent && !c.has(bake.SBOMFile)
-	if len(o.Feeds) == 0 || nothingIsBaked {
+	if nothingIsBaked := c.State == Absent && !c.has(bake.SBOMFile); nothingIsBaked {
 		return
 	}
 	words := []string{"imagebuild", "scan", c.run.Dir.Path(bake.SBOMFile)}
@@ -38,7 +43,10 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 	found, err := scan.Image(ctx, c.run.Dir.Path(bake.SBOMFile), o)
 	if err != nil {
 		c.Vulnerabilities = &Vulnerabilities{Verdict: scan.Unknown, Actions: map[scan.Action]int{}, Gaps: []string{err.Error()}}
-		c.cannot("The image cannot be scanned", err)
+		if !c.has(bake.SBOMFile) {
+			download = nil
+		}
+		c.cannot("The image cannot be scanned", err, download...)
 		return
 	}
 	v := &Vulnerabilities{Image: found.Image.Version, Verdict: found.Verdict, Actions: found.Actions, Gaps: found.Gaps}
@@ -46,8 +54,11 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 	if others := c.view.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Image.Version != v.Image }); len(others) > 0 {
 		v.Gaps = append(v.Gaps, fmt.Sprintf("%s does not describe the image on %s", bake.SBOMFile, clusterdir.List(others)))
 	}
+	if len(found.Gaps) == 0 {
+		download = nil
+	}
 	if len(v.Gaps) > 0 {
-		c.ask("The scan is incomplete: "+strings.Join(v.Gaps, "; ")+".", details)
+		c.ask("The scan is incomplete: "+strings.Join(v.Gaps, "; ")+".", append(download, details)...)
 		if v.Verdict == scan.Clean {
 			v.Verdict = scan.Unknown
 		}

@@ -31,7 +31,7 @@ func (r *Report) Summary() [][]string {
 		{"Last backup", r.age(r.Backup.Taken)},
 		{"Last rehearsal", r.describeRehearsal()},
 		{"Expires next", r.nextEnding()},
-		{"Vulnerabilities", r.Vulnerabilities.describe()},
+		{"Vulnerabilities", r.describeVulnerabilities()},
 		{"Directory", r.Directory.describe()},
 	}
 	if r.Warning != "" {
@@ -104,11 +104,14 @@ func (r *Report) nextEnding() string {
 	return "unknown"
 }
 
-func (v *Vulnerabilities) describe() string {
-	if v == nil {
-		return "not scanned; that takes a baked image, and feeds in " + FeedsDir
-	}
-	if v.Image == "" {
+func (r *Report) describeVulnerabilities() string {
+	v := r.Vulnerabilities
+	switch {
+	case r.DownloadFeeds != "":
+		return "not scanned; to get the feeds, run: " + r.DownloadFeeds
+	case v == nil:
+		return "not scanned, because no image has been baked"
+	case v.Image == "":
 		return "unknown"
 	}
 	total := 0
