@@ -1,6 +1,11 @@
 package clusterdir
 
-import "github.com/strongroom/strongroom/internal/cluster/keyshares"
+import (
+	"cmp"
+	"net"
+
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+)
 
 // The DNS names in the certificates with which people log in. No node can have a name in this reserved domain.
 const (
@@ -49,6 +54,9 @@ type Settings struct {
 	Server   string // "vault" or "openbao"
 	Nodes    int
 	Holders  keyshares.Roster
+	UI       bool // whether the server offers its web interface
+	// Logs is nil if init sets up no shipping.
+	Logs *LogReceiver
 	// Adopted is the node.hcl that adopt has written for an existing cluster, which then gets no bootstrap. It may be nil.
 	Adopted []byte
 	// Parameters are those of the image that an existing cluster requires.
@@ -65,6 +73,30 @@ func (s Settings) Answer(flag string) string {
 		return ""
 	}
 	return s.Answers[flag][0]
+}
+
+// LeaseLimit returns the longest life of a lease or a token, for the comments in new files.
+func (s Settings) LeaseLimit() string { return cmp.Or(s.Parameters["max_lease_ttl"], "24h") }
+
+// LogsCA contains the private CA of the log receiver.
+const LogsCA = KeysDir + "/logs-ca.pem"
+
+// LogReceiver is the server to which the nodes send their journal.
+type LogReceiver struct {
+	Host, Port string
+	// HasPrivateCA means that the directory contains [LogsCA].
+	HasPrivateCA bool
+}
+
+// Address returns the host with the port.
+func (l LogReceiver) Address() string { return net.JoinHostPort(l.Host, l.Port) }
+
+// CA returns the reference to the CAs of the receiver's certificate, given the one by which nodes get [LogsCA].
+func (l LogReceiver) CA(private string) string {
+	if l.HasPrivateCA {
+		return private
+	}
+	return "file:/etc/ssl/certs/ca-certificates.crt"
 }
 
 // Draft is a platform's part of a new directory. Names are relative to it, with forward slashes.

@@ -99,11 +99,11 @@ func Draft(s clusterdir.Settings, d clusterdir.ImageDraft) (files map[string][]b
 	d.Parameters = protectingParameters(d)
 	data := struct {
 		clusterdir.ImageDraft
-		OldestPacker, Server, Version, Binary, SHA256, ReleaseMirror, DebianMirror string
+		OldestPacker, Server, Version, Binary, SHA256, ReleaseMirror, DebianMirror, LeaseLimit string
 	}{
 		ImageDraft: d, OldestPacker: tools["packer"].oldest.String(), Server: s.Server,
 		Version:       cmp.Or(s.Answer("server-version"), defaultVersion),
-		ReleaseMirror: s.Answer("release-mirror"), DebianMirror: s.Answer("debian-mirror"),
+		ReleaseMirror: s.Answer("release-mirror"), DebianMirror: s.Answer("debian-mirror"), LeaseLimit: s.LeaseLimit(),
 	}
 	if binary := s.Answer("server-binary"); binary != "" {
 		data.Binary, err = filepath.Abs(binary)

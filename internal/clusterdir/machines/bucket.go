@@ -65,8 +65,7 @@ func checkResolvable(s clusterdir.Settings, value string) error {
 		return err
 	}
 	hasName := checkAddress(endpoint.Hostname()) != nil
-	hasNoDNS := s.Answer(GatewayFlag) != "" && len(s.Answers[DNSFlag]) == 0
-	if hasName && hasNoDNS {
+	if hasName && LacksDNS(s) {
 		return hints.With(errors.New("with static addresses and no DNS server, the nodes would not find the bucket's server"),
 			"name one with imagebuild init --"+DNSFlag+", or write an IP address into the bucket's URL")
 	}

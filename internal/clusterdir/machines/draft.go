@@ -29,6 +29,7 @@ type Layout struct {
 	File   string
 	Top    string // HCL for the top level, which must set disk
 	Shared string // further HCL for all node.hcl files
+	Server string // HCL for their server block
 	// Hardware has one entry for each node.
 	Hardware []Hardware
 	Image    clusterdir.ImageDraft

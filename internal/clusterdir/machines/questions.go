@@ -46,6 +46,11 @@ func Questions() []clusterdir.Question {
 	}, bucketQuestions()...)
 }
 
+// LacksDNS reports whether the answers leave the nodes without a DNS server.
+func LacksDNS(s clusterdir.Settings) bool {
+	return s.Answer(GatewayFlag) != "" && len(s.Answers[DNSFlag]) == 0
+}
+
 func checkNodeAddress(value string) error {
 	address, length, hasLength := strings.Cut(value, "/")
 	if err := checkReachable(address); err != nil {

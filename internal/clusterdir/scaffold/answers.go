@@ -246,6 +246,8 @@ func (p *pass) note(flag string, values []string) {
 		s.Cluster = s.Answer(flag)
 	case serverFlag:
 		s.Server = s.Answer(flag)
+	case uiFlag:
+		s.UI = s.Answer(flag) == "yes"
 	case nodesFlag:
 		s.Nodes, _ = strconv.Atoi(s.Answer(flag)) // The question has checked it.
 	case thresholdFlag:

@@ -28,6 +28,7 @@ const (
 	thresholdFlag = "threshold"
 	adminFlag     = "admin"
 	readerFlag    = "reader"
+	uiFlag        = "ui"
 )
 
 const maxNodes = 9
@@ -78,6 +79,24 @@ func (r Request) commonQuestions(people *peopleReader) []clusterdir.Question {
 			Usage:  "a person or a CI job that may only look, as `NAME=KEY`",
 			Prompt: "People or CI jobs that may only look, as NAME=FILE"},
 	}
+}
+
+// serviceQuestions follow those of the platform, because the log receiver must fit its network.
+func serviceQuestions() []clusterdir.Question {
+	return append(logQuestions(), clusterdir.Question{Flag: uiFlag, Clean: cleanYesOrNo, Check: oneOf("yes", "no"), Default: always("no"),
+		Applies: func(s clusterdir.Settings) bool { return s.Adopted == nil }, // An existing cluster keeps its setting.
+		Usage:   "`ANSWER` to whether the server offers its web UI: yes, or no, which is the default",
+		Prompt:  "Turn the server's web UI on (yes, no)"})
+}
+
+func cleanYesOrNo(value string) string {
+	switch strings.ToLower(value) {
+	case "yes", "y", "on", "true":
+		return "yes"
+	case "no", "n", "off", "false":
+		return "no"
+	}
+	return value
 }
 
 func labHostname(s clusterdir.Settings) []string {
@@ -177,6 +196,7 @@ func Flags(platforms []clusterdir.Platform) []Flag {
 	}
 	add([]clusterdir.Question{r.platformQuestion()})
 	add(r.commonQuestions(newPeopleReader(nil)))
+	add(serviceQuestions())
 	add(bake.Questions())
 	for _, p := range platforms {
 		add(p.Questions(), p.Name())

@@ -76,7 +76,7 @@ func (v *interview) run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	people := newPeopleReader(v.Identity)
-	questions := slices.Concat(v.commonQuestions(people), adoptionQuestions(), platform.Questions(), bake.Questions())
+	questions := slices.Concat(v.commonQuestions(people), adoptionQuestions(), platform.Questions(), serviceQuestions(), bake.Questions())
 	if from := d.settings.Answer(fromFlag); from != "" {
 		if err := d.readAdopted(from); err != nil {
 			return nil, fmt.Errorf("--%s: %w", fromFlag, err)
@@ -126,6 +126,9 @@ func (d *draft) compose(platform clusterdir.Platform) error {
 	if err != nil {
 		return err
 	}
+	if err := d.readReceiver(); err != nil {
+		return err
+	}
 	d.platform, err = platform.Draft(d.settings)
 	if err != nil {
 		return err
@@ -143,6 +146,7 @@ func (d *draft) compose(platform clusterdir.Platform) error {
 			return err
 		}
 	}
+	d.addShipping()
 	image, err := bake.Draft(d.settings, d.platform.Image)
 	if err != nil {
 		return err
@@ -219,5 +223,5 @@ func (d *draft) warnings() []string {
 	if s.Nodes < 3 {
 		all = append(all, "With fewer than three nodes, the cluster stops whenever one of them does.")
 	}
-	return all
+	return append(all, logWarnings(s)...)
 }

@@ -120,7 +120,7 @@ func TestSSHKeyIsUsedAndProductionWarnsOfOneHolder(t *testing.T) {
 	put(t, home+"/.ssh/id_ed25519", pem.EncodeToMemory(must.Get(ssh.MarshalPrivateKey(key, ""))))
 	must.NoError(t, os.Mkdir("prod", 0o755))
 	result := must.Get(Init(t.Context(), request(onVM)))
-	if !strings.HasPrefix(result.Holders.KeyOf("erin"), "ssh-ed25519 ") || len(result.Warnings) != 2 {
+	if !strings.HasPrefix(result.Holders.KeyOf("erin"), "ssh-ed25519 ") || len(result.Warnings) != 3 {
 		t.Errorf("got %+v", result)
 	}
 	before := must.Get(os.ReadFile("prod/keys/ca.pem"))
@@ -171,22 +171,31 @@ func TestWrongFlagsLeaveNothingBehind(t *testing.T) {
 		"platform:lab nodes:0 name:192.0.2.1": "(?s)not a DNS name.*from 1 to 9",
 		"platform:lab name:invalid":           "overlaps",
 		"platform:lab from:move":              "--from is for rack, vm, and not for lab",
-		"platform:rack bmc-password-file:hunter2": "cannot read the file",
-		onVM + "bmc-username:root":                "--bmc-username is for rack, and not for vm",
-		onVM + "name:other.example.net":           "more than once",
-		onVM + "dns:192.0.2.1,192.0.2.2":          "one at a time",
-		onVM + "holder:a=KEY admin:a,b":           "one at a time",
-		onVM + "node-address:127.77.0.11/24":      "other machines cannot reach 127.77.0.11",
-		onVM + "node-address:192.0.2.255/24":      "the first or the last address of 192.0.2.0/24",
-		onVM + "cluster:":                         "is empty",
-		onVM + "backup-region:here":               "no effect: --backup-region",
-		onVM + "holder:alice":                     "a name and a public key",
-		onVM + "holder:a=AGE-SECRET-KEY-1hunter2": "this is the private key",
-		onVM + "holder:a=KEY holder:a=KEY":        "listed twice",
-		onVM + "holder:a=KEY threshold:2":         "the threshold 2",
-		onVM + "holder:a=KEY admin:b":             "b is not a holder",
-		onVM + "holder:a=KEY reader:A=KEY":        "two public keys",
-		onVM + "gateway:192.0.2.12 dns:192.0.2.1": "of the gateway",
+		"platform:rack bmc-password-file:hunter2":                              "cannot read the file",
+		onVM + "bmc-username:root":                                             "--bmc-username is for rack, and not for vm",
+		onVM + "name:other.example.net":                                        "more than once",
+		onVM + "dns:192.0.2.1,192.0.2.2":                                       "one at a time",
+		onVM + "holder:a=KEY admin:a,b":                                        "one at a time",
+		onVM + "node-address:127.77.0.11/24":                                   "other machines cannot reach 127.77.0.11",
+		onVM + "node-address:192.0.2.255/24":                                   "the first or the last address of 192.0.2.0/24",
+		onVM + "cluster:":                                                      "is empty",
+		onVM + "backup-region:here":                                            "no effect: --backup-region",
+		onVM + "ui:maybe":                                                      "not one of yes, no",
+		onVM + "log-receiver:https://a:hunter2@192.0.2.8":                      "contains credentials",
+		onVM + "log-receiver:http://192.0.2.8":                                 "does not begin with https",
+		onVM + "log-receiver:192.0.2.8:514":                                    "syslog",
+		onVM + "log-receiver:192.0.2.8:70000":                                  "from 1 to 65535",
+		onVM + "log-receiver:192.0.2.8/loki/api/v1/push":                       "has a path",
+		onVM + "log-receiver:127.0.0.1":                                        "cannot reach",
+		onVM + "log-receiver:192.0.2.8 log-receiver-ca:absent":                 "--log-receiver-ca: .*absent",
+		onVM + "log-receiver:logs.example.net gateway:192.0.2.1 ntp:192.0.2.1": "would not find the log receiver",
+		onVM + "holder:alice":                                                  "a name and a public key",
+		onVM + "holder:a=AGE-SECRET-KEY-1hunter2":                              "this is the private key",
+		onVM + "holder:a=KEY holder:a=KEY":                                     "listed twice",
+		onVM + "holder:a=KEY threshold:2":                                      "the threshold 2",
+		onVM + "holder:a=KEY admin:b":                                          "b is not a holder",
+		onVM + "holder:a=KEY reader:A=KEY":                                     "two public keys",
+		onVM + "gateway:192.0.2.12 dns:192.0.2.1":                              "of the gateway",
 	} {
 		_, err := Init(t.Context(), request(flags))
 		if !errors.As(err, new(FlagError)) || !regexp.MustCompile(want).MatchString(err.Error()) || strings.Contains(err.Error(), "hunter2") {

@@ -29,7 +29,7 @@ func (Containers) Recognizes(dir clusterdir.Directory) bool {
 
 // Draft implements [clusterdir.Platform].
 func (Containers) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
-	return draft(s, machines.Layout{File: containersFile, Shared: shortRaftLog, Image: clusterdir.ImageDraft{Platform: control.Container}})
+	return draft(s, machines.Layout{File: containersFile, Server: shortRaftLog, Image: clusterdir.ImageDraft{Platform: control.Container}})
 }
 
 // Open implements [clusterdir.Platform].

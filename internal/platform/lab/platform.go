@@ -45,15 +45,14 @@ const comment = `# The lab's network is isolated. Machines have addresses in %s,
 `
 
 // EmulatedRaft is the part of node.hcl without which a cluster of emulated machines keeps losing its leader.
-const EmulatedRaft = `# Without KVM, a leader sends its heartbeats late.
-raft { performance_multiplier = 10 }
-` + shortRaftLog
+const EmulatedRaft = patientRaft + "\nserver {\n" + shortRaftLog + "\n}"
+
+const patientRaft = `# Without KVM, a leader sends its heartbeats late.
+raft { performance_multiplier = 10 }`
 
 // shortRaftLog keeps a new member of a lab from taking itself for removed while it replays the log.
 const shortRaftLog = `# Machines that share one computer replay the log too slowly, so a new member needs a snapshot.
-server {
-  storage "raft" { trailing_logs = 64 }
-}`
+storage "raft" { trailing_logs = 64 }`
 
 // Draft implements [clusterdir.Platform].
 func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
@@ -63,7 +62,8 @@ func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 func draftMachines(s clusterdir.Settings, emulated bool) (clusterdir.Draft, error) {
 	layout := machines.Layout{File: inventoryFile, Image: clusterdir.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}}
 	if emulated {
-		layout.Shared = EmulatedRaft
+		layout.Shared = patientRaft
+		layout.Server = shortRaftLog
 	}
 	return draft(s, layout, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
 }

@@ -32,10 +32,24 @@ provisioner "shell" {
   inline = ["chmod 644 /etc/ssl/certs/vault-ca.pem ` + operatorCA + `"]
 }`
 
+// logsCA is outside /etc/ssl/certs too, because it is only for the log receiver.
+const logsCA = "/etc/ssl/logs-ca.pem"
+
+const bakeLogsCA = `
+
+# The nodes trust this CA for the log receiver.
+provisioner "file" {
+  content = file("../` + clusterdir.LogsCA + `")
+  destination = "` + logsCA + `"
+}
+provisioner "shell" {
+  inline = ["chmod 644 ` + logsCA + `"]
+}`
+
 // rootData is what the templates get.
 type rootData struct {
 	clusterdir.Settings
-	Source, OperatorCA, Admins, BreakGlass string
+	Source, OperatorCA, LogsCA, Admins, BreakGlass string
 	// Unique keeps two directories from sharing a store, and others from taking its name first.
 	Unique string
 }
@@ -58,7 +72,7 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 		return clusterdir.Draft{}, err
 	}
 	data := rootData{
-		Settings: s, Source: c.source(), OperatorCA: "file:" + operatorCA,
+		Settings: s, Source: c.source(), OperatorCA: "file:" + operatorCA, LogsCA: "file:" + logsCA,
 		Admins: "*." + clusterdir.AdminDomain, BreakGlass: "*." + clusterdir.BreakGlassDomain,
 		Unique: strings.ToLower(rand.Text()[:12]),
 	}
@@ -85,6 +99,9 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 	}
 	draft.Image.Platform = "cloud"
 	draft.Image.Build = bakeCAs
+	if s.Logs != nil && s.Logs.HasPrivateCA {
+		draft.Image.Build += bakeLogsCA
+	}
 	if site.account.Zones() < platform.EnoughZones {
 		draft.Advice = append(draft.Advice, "Name subnets in three zones in "+RootFile+", or the loss of one zone stops the cluster.")
 	}
