@@ -4,9 +4,11 @@ package boot
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -101,7 +103,7 @@ func argumentFault(word string) overlay.Fragment {
 }
 
 // TestBootWithManyFaults boots one image with all faults at once. The report names each of them and no other
-// control, Vault stays down, and the metrics and the operator's API tell why.
+// control, Vault stays down, and the metrics and the operator's API tell why. The node has its settings from a seed on a CD.
 func TestBootWithManyFaults(t *testing.T) {
 	t.Parallel()
 	if len(faults) < 15 {
@@ -112,9 +114,12 @@ func TestBootWithManyFaults(t *testing.T) {
 	for _, id := range slices.Sorted(maps.Keys(faults)) {
 		drift = append(drift, faults[id]...)
 	}
-	disk := variant(t, "faults", drift...)
+	r := recipe{name: "faults", drift: drift, parameters: map[string]string{"seed_keys": seedKeys}}
+	must.NoError(t, bake(t.Context(), r))
+	disk := filepath.Join(workDir, r.name, "disk.raw")
 	node, api := startOperated(t, qemu.Config{Disk: newDisk(t, disk), UUID: qemu.NewUUID(), Extra: []*qemu.Disk{swapDisk(t)}})
 	document := verdictOf(t, node)
+	awaitShown(t, node, time.Second, "seed found", "cidata@sr0")
 	if document.Verdict != check.Fail || document.Stage != control.StageBoot {
 		t.Errorf("verdict %s at stage %s, want fail at stage boot", document.Verdict, document.Stage)
 	}

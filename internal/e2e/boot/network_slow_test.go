@@ -71,20 +71,9 @@ func bondedNetwork(lease *network.Lease) string {
 // seedDisk is a cidata volume with the credentials of a node.
 func seedDisk(t *testing.T, credentials []qemu.Credential) *qemu.Disk {
 	t.Helper()
-	files := map[string][]byte{}
-	for _, c := range credentials {
-		files[strings.Replace(c.Name, node.CredentialConfig, seed.Config, 1)] = c.Value.Reveal()
-	}
+	files := seedFiles(credentials)
 	files[seed.Config] = regexp.MustCompile(`egress += \[.*\]`).ReplaceAll(files[seed.Config], []byte(byName))
-	volume, err := seed.Image(files, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(t.TempDir(), "seed.raw")
-	if err := os.WriteFile(path, volume, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return newDisk(t, path)
+	return newDisk(t, writeSeed(t, files, nil))
 }
 
 func TestBootWithNetworkBlock(t *testing.T) {

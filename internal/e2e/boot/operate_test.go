@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
@@ -62,14 +61,16 @@ func newAccess(t testing.TB, segment *network.Network, lease *network.Lease) ima
 	}
 }
 
-// startOperated boots a node with the operator's API, and returns an admin's client for it.
+// startOperated boots a node with the operator's API, and returns an admin's client for it. All that the node gets is a
+// signed seed on a CD, so its image must have [seedKeys].
 func startOperated(t *testing.T, config qemu.Config) (*imagelab.Node, *nodeclient.Node) {
 	t.Helper()
 	segment, lease := newSegment(t)
 	access := newAccess(t, segment, lease)
 	config.Network = segment
-	config.Credentials = must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock())))
-	config.Credentials = append(config.Credentials, qemu.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)})
+	files := seedFiles(must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock()))))
+	files[node.CredentialOperatorCA] = access.Operators.CA
+	config.SeedCD = writeSeed(t, files, seedKey)
 	return startAs(t, access.Authority, config), adminWith(t, access).nodes[0]
 }
 

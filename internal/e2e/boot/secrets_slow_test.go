@@ -3,7 +3,6 @@
 package boot
 
 import (
-	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
 	"os"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
@@ -29,12 +27,8 @@ const (
 	seedMoved  = "the seed's secrets have moved to the encrypted store"
 )
 
-var (
-	seedKey  = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	seedKeys = string(must.Get(signature.PublicPEM(seedKey.Public())))
-	// sentNames has one credential for each group of units that reads some.
-	sentNames = []string{"strongroom.seal2.token", node.CredentialSnapshotToken, "strongroom.bootstrap.sink-1", node.CredentialToken}
-)
+// sentNames has one credential for each group of units that reads some.
+var sentNames = []string{"strongroom.seal2.token", node.CredentialSnapshotToken, "strongroom.bootstrap.sink-1", node.CredentialToken}
 
 // withSeed returns a copy of a disk image with a seed's partition, like that of a rack. The node starts its server only
 // if it has the seed's secret.

@@ -5,6 +5,7 @@ package boot
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -16,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -62,15 +62,9 @@ func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *s
 	if prepare != nil {
 		prepare(m)
 	}
-	for _, c := range must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, m.blocks...))) {
-		if c.Name == node.CredentialConfig {
-			c.Name = seed.Config
-		}
-		m.files[c.Name] = c.Value.Reveal()
-	}
-	path := filepath.Join(t.TempDir(), "seed.raw")
-	must.NoError(t, os.WriteFile(path, must.Get(seed.Image(m.files, seedKey)), 0o600))
-	m.config.Extra = []*qemu.Disk{newDisk(t, path)}
+	credentials := must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, m.blocks...)))
+	maps.Copy(m.files, seedFiles(credentials))
+	m.config.Extra = []*qemu.Disk{newDisk(t, writeSeed(t, m.files, seedKey))}
 	return m
 }
 

@@ -127,6 +127,11 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 			"-drive", "if=none,id=cd,format=raw,media=cdrom,readonly=on,file="+escape(m.config.CD),
 			"-device", "scsi-cd,bus=bmc.0,drive=cd"+m.config.bootIndex(0))
 	}
+	if m.config.SeedCD != "" {
+		arguments = append(arguments, "-device", "virtio-scsi-pci,id=scsi",
+			"-drive", "if=none,id=seed,format=raw,media=cdrom,readonly=on,file="+escape(m.config.SeedCD),
+			"-device", "scsi-cd,bus=scsi.0,drive=seed")
+	}
 	if k := m.config.Kernel; k != nil {
 		arguments = append(arguments, "-kernel", k.Image, "-initrd", k.Initrd, "-append", k.Arguments)
 	}

@@ -45,6 +45,7 @@ type Config struct {
 	HTTPBoot        bool         // UEFI HTTP boot only, no PXE
 	Extra           []*Disk      // further disks
 	CD              string       // an ISO in a USB drive, as a BMC attaches it; it boots instead of Disk
+	SeedCD          string       // an ISO in a drive on virtio-scsi, as Proxmox and OpenStack attach a seed
 	TPM             *TPM         // nil: the machine has none
 	SecureBoot      *SecureBoot  // nil: the firmware does not enforce it
 	Kernel          *Kernel      // direct boot (QEMU's -kernel); nil: the firmware boots from Disk or the network
