@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -127,8 +128,12 @@ var (
 func explainArchive(err error, s Spec) error {
 	text := err.Error()
 	if m := unknownPackage.FindStringSubmatch(text); m != nil {
-		return hints.With(fmt.Errorf("package %s not found for %s: %w", firstOf(m[1], m[2]), s.Distribution, err),
-			"correct the name in packages, or choose a mirror or snapshot that has it")
+		name := firstOf(m[1], m[2])
+		hint := "correct the name in packages, or choose a mirror or snapshot that has it"
+		if s.Hardware && slices.Contains(NetworkFirmware(s.Distribution), name) {
+			hint = "add the component " + firmwareComponent + " to the mirror, or set network_firmware = false if your network cards need none"
+		}
+		return hints.With(fmt.Errorf("package %s not found for %s: %w", name, s.Distribution, err), hint)
 	}
 	if m := unreachable.FindString(text); m != "" {
 		return hints.With(fmt.Errorf("cannot reach the package archive (%s)%s: %s", failedArchive(s, m), throughProxy(archives(s), m), m),

@@ -374,3 +374,10 @@ func TestArchivesBeginWhereTheKernelLooks(t *testing.T) {
 		t.Errorf("joined %q, want %q", got, want)
 	}
 }
+
+func TestMirrorWithoutFirmwareNamesTheComponent(t *testing.T) {
+	err := explainArchive(errors.New("E: Unable to locate package firmware-bnx2"), Spec{Distribution: "debian/trixie", Hardware: true})
+	if !strings.Contains(err.Error(), "add the component non-free-firmware") {
+		t.Error(err)
+	}
+}

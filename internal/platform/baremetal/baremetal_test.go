@@ -293,3 +293,10 @@ func TestSealIsNamedByItsKindAndItsKey(t *testing.T) {
 		}
 	}
 }
+
+func TestNewImageHasTheFirmwareOfNetworkCards(t *testing.T) {
+	template := must.Get(os.ReadFile(newDirectory(t, settings()).Path(bake.TemplateFile)))
+	if !strings.Contains(string(template), "network_firmware = true") {
+		t.Errorf("the template is:\n%s", template)
+	}
+}

@@ -108,8 +108,8 @@ fingerprint = {{string .Fingerprint}}
 {{- end}}
 }`
 
-const netbootTemplate = `# Some network cards need firmware: docs/guides/hardware.md lists them.
-network_firmware = false
+const netbootTemplate = `# Without firmware, some network cards receive nothing, also in the installer: docs/guides/hardware.md lists them.
+network_firmware = true
 
 netboot {
 install_disk = "rack"
