@@ -79,10 +79,23 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	if now.Sub(s.Time).Abs() > ClockTolerance {
 		add("the node's clock shows %s", s.Time.UTC().Format(time.RFC3339))
 	}
+	if s.lacksTimeServer() {
+		add("the clock follows no time server, and nodes do not use those of DHCP: see docs/guides/network.md#time-servers")
+	}
 	for _, p := range s.Problems {
 		add("a part of the status is missing: %s", p)
 	}
 	return out
+}
+
+// timeToSynchronise is far more than chrony needs after a boot.
+const timeToSynchronise = 10 * time.Minute
+
+func (s NodeStatus) lacksTimeServer() bool {
+	if s.Clock == nil || s.Clock.Synchronised || s.Gate == nil {
+		return false
+	}
+	return s.Time.Sub(s.Gate.Time) > timeToSynchronise
 }
 
 func (u UnsealStatus) finding() string {
