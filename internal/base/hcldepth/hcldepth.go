@@ -1,8 +1,10 @@
-// Package hcldepth refuses HCL that would overflow the stack of the parser or of the evaluator, which have no limits.
+// Package hcldepth parses the files of Packer and Terraform within limits, which the parser and the evaluator lack. Package
+// hclfile parses node.hcl.
 package hcldepth
 
 import (
 	"fmt"
+	"regexp"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -16,8 +18,23 @@ const (
 	maxOperators = 20_000
 )
 
-// Check examines a file in the whole language of Packer and Terraform. It leaves syntax errors to the parser.
-func Check(content []byte, path string) error {
+// hugeExponent matches numbers whose digits would take very long to print.
+var hugeExponent = regexp.MustCompile(`[eE][+-]?\d{4}`)
+
+// Parse refuses a file that would overflow the stack, or take very long to evaluate.
+func Parse(content []byte, path string) (*hclsyntax.Body, error) {
+	if err := check(content, path); err != nil {
+		return nil, err
+	}
+	file, problems := hclsyntax.ParseConfig(content, path, hcl.InitialPos)
+	if problems.HasErrors() {
+		return nil, problems
+	}
+	return file.Body.(*hclsyntax.Body), nil
+}
+
+// check leaves syntax errors to the parser.
+func check(content []byte, path string) error {
 	tokens, _ := hclsyntax.LexConfig(content, path, hcl.InitialPos)
 	depth := 0
 	operators := 0
@@ -34,6 +51,10 @@ func Check(content []byte, path string) error {
 			hclsyntax.TokenEqualOp, hclsyntax.TokenNotEqual, hclsyntax.TokenLessThan, hclsyntax.TokenLessThanEq,
 			hclsyntax.TokenGreaterThan, hclsyntax.TokenGreaterThanEq:
 			operators++
+		case hclsyntax.TokenNumberLit:
+			if hugeExponent.Match(t.Bytes) {
+				return fmt.Errorf("%s:%d: the number is out of range", path, t.Range.Start.Line)
+			}
 		}
 		if depth > maxDepth {
 			return hints.With(fmt.Errorf("%s:%d: brackets are nested more than %d levels deep", path, t.Range.Start.Line, maxDepth),

@@ -60,14 +60,10 @@ func readTemplate(dir clusterdir.Directory) (*template, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := hcldepth.Check(t.files[path], path); err != nil {
+		body, err := hcldepth.Parse(t.files[path], path)
+		if err != nil {
 			return nil, err
 		}
-		file, wrong := hclsyntax.ParseConfig(t.files[path], path, hcl.InitialPos)
-		if wrong.HasErrors() {
-			return nil, wrong
-		}
-		body := file.Body.(*hclsyntax.Body)
 		t.blocks = append(t.blocks, body.Blocks...)
 		maps.Copy(assigned, body.Attributes)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
@@ -81,13 +82,13 @@ type templateReader struct {
 
 func parseTemplate(directory string, source []byte) (*Result, error) {
 	path := filepath.Join(directory, TemplateFile)
-	file, wrong := hclsyntax.ParseConfig(source, path, hcl.InitialPos)
-	if wrong.HasErrors() {
-		return nil, wrong
+	body, err := hcldepth.Parse(source, path)
+	if err != nil {
+		return nil, err
 	}
 	root := cty.ObjectVal(map[string]cty.Value{"root": cty.StringVal(directory)})
 	t := templateReader{scope: &hcl.EvalContext{Variables: map[string]cty.Value{"path": root}}}
-	for _, block := range file.Body.(*hclsyntax.Body).Blocks {
+	for _, block := range body.Blocks {
 		switch {
 		case block.Type == "variable" && slices.Equal(block.Labels, []string{"server_version"}):
 			t.decode(block, "default", &t.Version)

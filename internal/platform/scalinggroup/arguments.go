@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/modules"
 )
 
@@ -15,7 +15,7 @@ const argumentsDir = workDir + "/arguments"
 func nodeConfigVariables() ([]string, error) {
 	const declarations = "node-config/variables.tf"
 	content, _ := modules.Files.ReadFile(declarations) // It is embedded.
-	body, err := account.ParseHCL(declarations, content)
+	body, err := hcldepth.Parse(content, declarations)
 	if err != nil {
 		return nil, err
 	}

@@ -7,12 +7,12 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/validate"
-	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
 // NodeConfig implements [clusterdir.Provider]. It returns nil before the first apply.
@@ -38,7 +38,7 @@ func (n record) configFor(member clusterdir.Node) []byte {
 
 // withoutFirstStart drops the bootstrap block, and the comment that hides an uninitialised node.
 func withoutFirstStart(config []byte) []byte {
-	body, err := account.ParseHCL("node.hcl", config)
+	body, err := hcldepth.Parse(config, "node.hcl")
 	if err != nil {
 		return config
 	}

@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -46,11 +44,11 @@ func (s *Provider) restate(argument string, list []string) error {
 	if err != nil {
 		return err
 	}
-	file, problems := hclsyntax.ParseConfig(content, place.File, hcl.InitialPos)
-	if problems.HasErrors() {
-		return problems
+	body, err := hcldepth.Parse(content, place.File)
+	if err != nil {
+		return err
 	}
-	for _, block := range file.Body.(*hclsyntax.Body).Blocks {
+	for _, block := range body.Blocks {
 		stated := block.Body.Attributes[argument]
 		if stated == nil || stated.NameRange.Start.Line != place.Line {
 			continue

@@ -16,10 +16,10 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
-	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 	"github.com/strongroom/strongroom/modules"
 )
 
@@ -67,7 +67,7 @@ func readRoot(dir clusterdir.Directory) (*Root, error) {
 }
 
 func (r *Root) add(name string, content []byte) error {
-	body, err := account.ParseHCL(name, content)
+	body, err := hcldepth.Parse(content, name)
 	if err != nil {
 		return err
 	}

@@ -6,25 +6,16 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
-const (
-	largestFile = 1 << 20
-	// mostTokens also limits the nesting, for which HCL's parser has no limit.
-	mostTokens = 20000
-)
-
-// hugeExponent matches numbers whose digits would take very long to print.
-var hugeExponent = regexp.MustCompile(`[eE][+-]?\d{4}`)
+const largestFile = 1 << 20
 
 // ReadVariables reads files of variables and assignments NAME=VALUE. A directory stands for the files that Terraform
 // loads from it. Later values override earlier ones.
@@ -109,26 +100,8 @@ func parse(name string, content []byte) (map[string]any, error) {
 	return values, nil
 }
 
-// ParseHCL parses a file of Terraform within limits.
-func ParseHCL(name string, content []byte) (*hclsyntax.Body, error) {
-	tokens, _ := hclsyntax.LexConfig(content, name, hcl.InitialPos) // the parser reports the errors
-	if len(tokens) > mostTokens {
-		return nil, fmt.Errorf("%s: the file contains more than %d words and symbols", name, mostTokens)
-	}
-	for _, token := range tokens {
-		if token.Type == hclsyntax.TokenNumberLit && hugeExponent.Match(token.Bytes) {
-			return nil, fmt.Errorf("%s: the number is out of range", token.Range)
-		}
-	}
-	file, problems := hclsyntax.ParseConfig(content, name, hcl.InitialPos)
-	if problems.HasErrors() {
-		return nil, problems
-	}
-	return file.Body.(*hclsyntax.Body), nil
-}
-
 func toJSON(name string, content []byte) ([]byte, error) {
-	body, err := ParseHCL(name, content)
+	body, err := hcldepth.Parse(content, name)
 	if err != nil {
 		return nil, err
 	}
