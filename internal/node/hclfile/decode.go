@@ -12,7 +12,7 @@ import (
 // Decode reads a file into the struct that the schema was derived from. name is the file's name in messages. The errors
 // are in [Block.Err] of the result, and the caller can add its own before it asks for them.
 func Decode(name string, src []byte, schema Schema, into any) *Block {
-	file := &Block{syntax: &hclsyntax.Block{TypeRange: top(name), Body: &hclsyntax.Body{}}, errs: &Errors{}}
+	file := newFile(name)
 	body, src := parse(name, src, schema, file)
 	if body == nil {
 		file.invalidate()
@@ -34,6 +34,10 @@ func Decode(name string, src []byte, schema Schema, into any) *Block {
 		}
 	}
 	return file
+}
+
+func newFile(name string) *Block {
+	return &Block{syntax: &hclsyntax.Block{TypeRange: top(name), Body: &hclsyntax.Body{}}, errs: &Errors{}}
 }
 
 // decoder compares a file with its schema, and writes it again for gohcl: with the defaults, with every value in its

@@ -17,6 +17,14 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
+// Syntax returns the tree that [Decode] reads, and the text that its ranges refer to. Foreign blocks are empty in both. The
+// library's parser alone refuses some valid files, and has no limits.
+func Syntax(name string, src []byte, schema Schema) (*hclsyntax.Body, []byte, error) {
+	file := newFile(name)
+	body, src := parse(name, src, schema, file)
+	return body, src, file.Err()
+}
+
 // parse returns the syntax tree of a file and the text that its ranges refer to, or nil after it has added an error.
 func parse(name string, src []byte, schema Schema, top *Block) (*hclsyntax.Body, []byte) {
 	errs := top.errs
@@ -93,7 +101,7 @@ func tooDeep(tokens hclsyntax.Tokens) (hcl.Range, bool) {
 				return t.Range, true
 			}
 		case hclsyntax.TokenCBrace, hclsyntax.TokenCBrack, hclsyntax.TokenCParen, hclsyntax.TokenTemplateSeqEnd:
-			depth--
+			depth = max(depth-1, 0)
 		}
 	}
 	return hcl.Range{}, false

@@ -10,9 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclwrite"
-
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
@@ -33,15 +30,14 @@ const (
 
 // NetworkFile returns the [NetworkCredential] of a machine: the network block of its node.hcl, and nothing else of it.
 func NetworkFile(mac string, nodeHCL []byte) ([]byte, error) {
-	config, mistakes := hclwrite.ParseConfig(nodeHCL, "node.hcl", hcl.InitialPos)
-	if mistakes.HasErrors() {
-		return nil, mistakes
+	block, err := node.BlockText("node.hcl", nodeHCL, "network")
+	if err != nil {
+		return nil, err
 	}
-	block := config.Body().FirstMatchingBlock("network", nil)
 	if block == nil {
 		return nil, errors.New("node.hcl has no network block")
 	}
-	return append([]byte(machinePrefix+mac+"\n"), block.BuildTokens(nil).Bytes()...), nil
+	return fmt.Appendf(nil, "%s%s\n%s\n", machinePrefix, mac, block), nil
 }
 
 // SetUpNetwork writes the configuration of systemd-networkd below root.

@@ -22,6 +22,7 @@ func put(t *testing.T, root, name string, content []byte) {
 
 func TestTheInstallerUsesOnlyItsOwnMachinesNetwork(t *testing.T) {
 	const config = `cluster { name = "private" }
+server { "ui" = true } # Only the server's syntax allows these quotes.
 network {
   ethernet "eno1" {}
   vlan "vault" {

@@ -28,26 +28,33 @@ type earlier struct {
 // is stored.
 func refusedByEarlier(content []byte, config *node.Config, schema hclfile.Schema, unknown *addition) []Finding {
 	e := &earlier{unknown: unknown}
-	if decoded, err := text.UTF8(content); err == nil && !unknown.encodings {
+	if unknown.spellings {
+		e.checkPlainHCL(content, config, schema)
+	} else if body, _, err := hclfile.Syntax("", content, schema); err == nil { // node.Parse has accepted it.
+		e.checkBody(nil, body, schema)
+	}
+	slices.SortFunc(e.found, func(a, b Finding) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
+	return e.found
+}
+
+// checkPlainHCL is for the releases that read only what the library's parser reads.
+func (e *earlier) checkPlainHCL(content []byte, config *node.Config, schema hclfile.Schema) {
+	if decoded, err := text.UTF8(content); err == nil && !e.unknown.encodings {
 		content = decoded
 	}
 	file, diagnostics := hclsyntax.ParseConfig(content, "", hcl.InitialPos)
 	_, encodingErr := text.UTF8(content)
 	const plainText = "save the file as UTF-8, without no-break spaces"
 	switch {
-	case diagnostics.HasErrors() && !unknown.spellings: // Its nodes read this syntax, which only the parser here does not.
-		return nil
 	case diagnostics.HasErrors() && config.Server != nil: // its content has another syntax
 		e.refuse(hcl.Range{}, "the server block", "remove it")
 	case diagnostics.HasErrors():
 		e.refuse(*cmp.Or(diagnostics[0].Subject, &hcl.Range{}), "this character or encoding", plainText)
-	case encodingErr != nil && !unknown.encodings:
+	case encodingErr != nil && !e.unknown.encodings:
 		e.refuse(hcl.Range{}, "the file's encoding", plainText)
 	default:
 		e.checkBody(nil, file.Body.(*hclsyntax.Body), schema)
 	}
-	slices.SortFunc(e.found, func(a, b Finding) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
-	return e.found
 }
 
 func (e *earlier) refuse(at hcl.Range, what, remedy string) {

@@ -1,12 +1,14 @@
 package validate_test
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestImageOfAnEarlierReleaseRefusesWhatCameLater(t *testing.T) {
@@ -67,5 +69,29 @@ func TestStatedLevelDecidesWhatAnImageAccepts(t *testing.T) {
 	image.StatedLevel = feature.Issuers
 	if got := mistakes(t, plain+"server { ui = true }", image); !strings.Contains(got, "the server block") {
 		t.Errorf("got %q, want a refusal of the server block", got)
+	}
+}
+
+func TestLaterKeyIsFoundInEverySyntaxThatNodesRead(t *testing.T) {
+	image := defaultImage(t)
+	image.StatedLevel = feature.KeyHolders
+	content := plain + fmt.Sprintf(`snapshot {
+		recipients = [%q]
+		sink "s3" {
+			bucket = "backup"
+			region = "eu-central-1"
+			ca_pem = %q
+		}
+	}
+	`, ageKey, certtest.NewCA(t, certtest.Today()).PEM)
+	for name, written := range map[string]string{
+		"plain HCL":            content,
+		"the server's syntax":  content + `server { "ui" = true }`,
+		"a no-break space":     strings.Replace(content, "api_addr ", "api_addr\u00a0", 1),
+		"a comment in Latin-1": content + "# caf\xe9\n",
+	} {
+		if got := mistakes(t, written, image); !strings.Contains(got, "the key snapshot.sink.s3.ca_pem") {
+			t.Errorf("%s: got %q", name, got)
+		}
 	}
 }

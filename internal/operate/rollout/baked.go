@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"golang.org/x/mod/module"
 
 	"github.com/strongroom/strongroom/internal/base/strictjson"
@@ -103,11 +101,11 @@ func readNodeConfig(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, diagnostics := hclsyntax.ParseConfig(content, name, hcl.InitialPos)
-	if diagnostics.HasErrors() {
-		return nil, diagnostics
+	cluster, err := node.BlockText(name, content, "cluster")
+	if err != nil {
+		return nil, err
 	}
-	if !slices.ContainsFunc(file.Body.(*hclsyntax.Body).Blocks, func(b *hclsyntax.Block) bool { return b.Type == "cluster" }) {
+	if cluster == nil {
 		return nil, fmt.Errorf("%s is not a node.hcl: it has no cluster block", name)
 	}
 	return content, nil

@@ -82,11 +82,15 @@ func TestProofOfTheSameImageAddsReleaseAndWaivers(t *testing.T) {
 
 func TestNodeConfigMustBeANodeHCL(t *testing.T) {
 	dir := baked(t, "", digest)
-	good := []byte("cluster {\n  name = \"prod\"\n}\n")
+	good := []byte("cluster {\n  name = \"prod\"\n}\nserver { \"ui\" = true }\n") // The server block has the server's syntax.
 	if target, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", good)}); err != nil || !slices.Equal(target.Configs, []string{node.Digest(good)}) {
 		t.Errorf("%v, %+v", err, target)
 	}
-	for content, want := range map[string]string{"": "node.hcl is not a node.hcl", "cluster {\n": "node.hcl:1"} {
+	for content, want := range map[string]string{
+		"": "node.hcl is not a node.hcl", "cluster {\n": "node.hcl:1",
+		"a = " + strings.Repeat("[", 100):                                           "nested too deeply",
+		"b {\n" + strings.Repeat(")", 100) + "\n}\na = " + strings.Repeat("[", 100): "nested too deeply",
+	} {
 		if _, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", []byte(content))}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %s", content, err, want)
 		}
