@@ -1,12 +1,12 @@
 package node
 
 import (
-	"net"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/macaddress"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 )
 
@@ -30,9 +30,9 @@ func interfaceName(key, text string) (string, error) {
 }
 
 func macAddress(key, text string) (string, error) {
-	mac, err := net.ParseMAC(text)
-	if err != nil || len(mac) != 6 || mac[0]&1 != 0 || [6]byte(mac) == [6]byte{} {
-		return invalid(`for example "52:54:00:12:34:56"`, "%s: %q is not the MAC address of a port", key, text)
+	mac, err := macaddress.Parse(text)
+	if err != nil {
+		return invalid(`for example "52:54:00:12:34:56"`, "%s: %q is not the MAC address of a port: %v", key, text, err)
 	}
 	return mac.String(), nil
 }

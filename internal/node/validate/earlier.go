@@ -3,6 +3,7 @@ package validate
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -119,6 +120,9 @@ func (e *earlier) checkKey(place []string, written *hclsyntax.Attribute, key hcl
 		e.refuse(written.NameRange, "the key "+name, "remove it")
 		return
 	}
+	if key.Name == "macaddress" && e.unknown.macSpellings {
+		e.checkMAC(name, written.Expr, key)
+	}
 	values := []hclsyntax.Expression{written.Expr}
 	switch expression := written.Expr.(type) {
 	case *hclsyntax.TupleConsExpr:
@@ -140,6 +144,15 @@ func (e *earlier) checkKey(place []string, written *hclsyntax.Attribute, key hcl
 		} else if e.unknown.spellings {
 			e.checkSpelling(name, value, key)
 		}
+	}
+}
+
+func (e *earlier) checkMAC(name string, value hclsyntax.Expression, key hclfile.Key) {
+	written, _ := quotedText(value)
+	written = strings.TrimSpace(written)
+	canonical, invalid := key.Parse(written)
+	if _, err := net.ParseMAC(written); err != nil && invalid == nil && written != "" {
+		e.refuse(value.Range(), "this spelling of "+name, fmt.Sprintf("write %q", canonical))
 	}
 }
 

@@ -95,3 +95,19 @@ func TestLaterKeyIsFoundInEverySyntaxThatNodesRead(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNewImagesReadAMACAddressAsSwitchesPrintIt(t *testing.T) {
+	withMAC := func(mac string) string {
+		return plain + "network {\nethernet \"main\" {\ndhcp4 = true\nmatch { macaddress = \"" + mac + "\" }\n}\n}\n"
+	}
+	current := defaultImage(t)
+	current.StatedLevel = feature.Current
+	earlier := current
+	earlier.StatedLevel = feature.KeyHolders
+	if got := mistakes(t, withMAC("3cec-ef1a-2b03"), current) + mistakes(t, withMAC("3C-EC-EF-1A-2B-03"), earlier); got != "" {
+		t.Error(got)
+	}
+	if got := mistakes(t, withMAC("3cec-ef1a-2b03"), earlier); !strings.Contains(got, `write "3c:ec:ef:1a:2b:03"`) {
+		t.Errorf("got %q", got)
+	}
+}

@@ -21,6 +21,7 @@ type addition struct {
 	encodings    bool     // UTF-16, and the line breaks of old Macs
 	holders      bool     // SSH keys and hardware keys, and secrets without a sink
 	spellings    bool     // see earlier.checkSpelling
+	macSpellings bool     // those that net.ParseMAC refuses
 }
 
 // additions are in the order of the releases. A test fails for a name in the schema that is neither here nor in the
@@ -61,6 +62,7 @@ var additions = []addition{
 		level: feature.StoreCA,
 		names: []string{"snapshot.sink.*.ca_pem", "bootstrap.lock_store.*.ca_pem"},
 	},
+	{level: feature.StoreCA, macSpellings: true},
 }
 
 // unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.
@@ -78,6 +80,7 @@ func unknownTo(level feature.Level) (unknown *addition) {
 		unknown.encodings = unknown.encodings || a.encodings
 		unknown.holders = unknown.holders || a.holders
 		unknown.spellings = unknown.spellings || a.spellings
+		unknown.macSpellings = unknown.macSpellings || a.macSpellings
 	}
 	return unknown
 }
