@@ -44,7 +44,7 @@ func (keyOwner) ReadSecret(string) ([]byte, error) { return []byte("key\n"), nil
 func refusingStore(t *testing.T, method string, status int, code string) *httptest.Server {
 	store := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != method {
-			fmt.Fprint(w, "<Result></Result>")
+			fmt.Fprint(w, "<Result><UploadId>1</UploadId></Result>")
 			return
 		}
 		w.Header().Set("X-Amz-Bucket-Region", "eu-west-2")
@@ -115,6 +115,13 @@ func TestStoreThatOnlyThisComputerTrustsGetsAWarning(t *testing.T) {
 	store := refusingStore(t, "", 0, "")
 	trust := func(u *up) { u.StoreCAs = certtest.PEM(store.Certificate()) }
 	if got := approveWithStore(t, "new grow", fmt.Sprintf("endpoint = %q", store.URL), trust); !strings.Contains(got, "the nodes trust only") {
+		t.Error(got)
+	}
+}
+
+func TestUploadThatTheTrialLeavesBehindGetsAWarning(t *testing.T) {
+	got := approveWithStore(t, "new grow", trustedSink(refusingStore(t, "DELETE", 403, "AccessDenied")), func(*up) {})
+	if !strings.HasPrefix(got, "asked: ") || !strings.Contains(got, "s3:AbortMultipartUpload") {
 		t.Error(got)
 	}
 }

@@ -85,7 +85,10 @@ func (s *Bucket) CheckWrite(ctx context.Context) error {
 	if failure, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && failure.HTTPStatusCode() == http.StatusForbidden {
 		return storeError(err)
 	}
-	u.Abort()
+	if err := u.abort(); err != nil {
+		return hints.With(fmt.Errorf("%w (%s): %w", objectstore.ErrNotAborted, u.key, err),
+			"allow s3:AbortMultipartUpload for the key, or let a lifecycle rule of the bucket remove incomplete uploads")
+	}
 	return nil
 }
 
@@ -161,14 +164,20 @@ func (u *upload) Commit() error {
 
 // Abort implements [objectstore.Upload].
 func (u *upload) Abort() {
+	_ = u.abort() // The caller reports why the upload has failed.
+}
+
+func (u *upload) abort() error {
 	if u.id == nil {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), objectstore.MaxAbort)
 	defer cancel()
-	if _, err := u.s.Client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &u.s.Bucket, Key: &u.key, UploadId: u.id}); err == nil {
-		u.id = nil
+	if _, err := u.s.Client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &u.s.Bucket, Key: &u.key, UploadId: u.id}); err != nil {
+		return storeError(err)
 	}
+	u.id = nil
+	return nil
 }
 
 func (s *Bucket) put(ctx context.Context, in *s3.PutObjectInput, content []byte) error {

@@ -28,7 +28,7 @@ type Bucket interface {
 
 // WriteChecker is a store that can try the permission to write without keeping an object.
 type WriteChecker interface {
-	// CheckWrite returns an error only if the store denies writes.
+	// CheckWrite returns an error only if the store denies writes, or one that wraps [ErrNotAborted].
 	CheckWrite(ctx context.Context) error
 }
 
@@ -50,6 +50,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrExists is returned if an object exists already.
 	ErrExists = errors.New("it exists already")
+	// ErrNotAborted is returned if an unfinished upload stays in the store.
+	ErrNotAborted = errors.New("an unfinished upload was not aborted")
 	// ErrRetained is returned if the store does not delete an object yet.
 	ErrRetained = errors.New("protected by the retention rules of the store")
 )

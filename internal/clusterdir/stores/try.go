@@ -29,7 +29,7 @@ type Trial struct {
 }
 
 // Try lists the stores with the nodes' keys. With mayWrite, it also begins and aborts an upload. Nothing is tried in a
-// cloud, where up creates the bucket.
+// cloud, where up creates the bucket. The error is about the trial itself, such as an upload that it has left behind.
 func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
 	var t Trial
 	if _, inCloud := r.Provider.(CloudProvider); inCloud {
@@ -50,6 +50,7 @@ func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
 	if err != nil {
 		return t, err
 	}
+	var leftBehind []error
 	for _, block := range blocks {
 		hasSameKeys := len(keys) == 2 && len(block.References) == 2 &&
 			block.References["access_key"] == "credential:"+accessCredential &&
@@ -66,9 +67,13 @@ func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
 		var reached atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{TLSHandshakeStart: func() { reached.Store(true) }})
 		err = try(traced, r, store, mayWrite)
+		if errors.Is(err, objectstore.ErrNotAborted) { // The store does take backups.
+			leftBehind = append(leftBehind, fmt.Errorf("try the backup store %s: %w", placeOf(block), err))
+			err = nil
+		}
 		t.note(block, err, reached.Load())
 	}
-	return t, nil
+	return t, errors.Join(leftBehind...)
 }
 
 func (t *Trial) note(block node.SnapshotSink, err error, reached bool) {
