@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
+	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -119,3 +121,8 @@ func invalid(b []byte) int {
 }
 
 func line(b []byte, at int) int { return bytes.Count(b[:at], []byte("\n")) + 1 }
+
+// Trim removes white space, and the invisible characters that surround text from a web page or a spreadsheet.
+func Trim(value string) string {
+	return strings.TrimFunc(value, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}

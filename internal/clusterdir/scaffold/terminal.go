@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -41,7 +42,7 @@ func ask(t Terminal, q clusterdir.Question, earlier clusterdir.Settings, propose
 			return a, fmt.Errorf("--%s got no answer, so nothing was written: %w", q.Flag, err)
 		}
 		if !q.Secret {
-			line = unquote(trim(line))
+			line = unquote(text.Trim(line))
 		}
 		if line == "" && len(a.values) > 0 {
 			return a, nil

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
@@ -48,15 +47,11 @@ func readSecret(q clusterdir.Question, path string) (string, error) {
 
 // clean also removes the invisible characters that surround text from a web page or a spreadsheet.
 func clean(q clusterdir.Question, value string) string {
-	value = expandHome(trim(value))
+	value = expandHome(text.Trim(value))
 	if q.Clean == nil {
 		return value
 	}
 	return q.Clean(value)
-}
-
-func trim(value string) string {
-	return strings.TrimFunc(value, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
 func check(q clusterdir.Question, value string) error {

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"unicode"
 
 	"golang.org/x/crypto/ssh"
 
@@ -70,7 +69,7 @@ func parseKeys(lines string) ([]string, error) {
 	var usable []string
 	reason := errors.New("it contains no key")
 	for line := range strings.Lines(lines) {
-		line = strings.TrimFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+		line = text.Trim(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
