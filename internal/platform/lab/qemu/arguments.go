@@ -142,7 +142,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 		arguments = append(arguments, tpmArguments()...)
 	}
 	emulated := Emulated(m.config.Architecture) || m.config.InstructionClock
-	arguments = append(arguments, processorArguments(m.config.Architecture, emulated, m.config.Processors(), p.version())...)
+	qemu := p.version()
+	arguments = append(arguments, processorArguments(m.config.Architecture, emulated, m.config.processorsWith(qemu), qemu)...)
 	if m.config.InstructionClock {
 		arguments = append(arguments, "-icount", "shift=0")
 	}

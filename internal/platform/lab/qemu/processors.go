@@ -3,7 +3,9 @@ package qemu
 import "runtime"
 
 // Processors returns how many processors the machine of a configuration gets, which under emulation may be fewer than it requests.
-func (c Config) Processors() int {
+func (c Config) Processors() int { return c.processorsWith(platforms[AMD64].version()) }
+
+func (c Config) processorsWith(qemu version) int {
 	c = c.withDefaults()
 	switch {
 	case c.InstructionClock: // QEMU counts instructions in one thread
@@ -11,7 +13,7 @@ func (c Config) Processors() int {
 	case !Emulated(c.Architecture) || c.Architecture == ARM64:
 		return c.CPUs
 	}
-	return emulatedProcessors(platforms[AMD64].version(), c.CPUs, c.share(runtime.NumCPU()))
+	return emulatedProcessors(qemu, c.CPUs, c.share(runtime.NumCPU()))
 }
 
 // share returns how many of the host's processors a machine may keep busy.
