@@ -29,9 +29,11 @@ var ofEnvironment = Advice{
 // HTTPS_PROXY.
 func FromEnvironmentFor(target *url.URL) (*url.URL, error) {
 	config := httpproxy.FromEnvironment()
-	name, value := "HTTPS_PROXY", config.HTTPSProxy
+	name := "HTTPS_PROXY"
+	value := config.HTTPSProxy
 	if target.Scheme == "http" {
-		name, value = "HTTP_PROXY", config.HTTPProxy
+		name = "HTTP_PROXY"
+		value = config.HTTPProxy
 	}
 	if value == "" || isExempt(config.NoProxy, target) {
 		return nil, nil
