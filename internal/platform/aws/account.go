@@ -2,22 +2,18 @@ package aws
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/proxy"
+	"github.com/strongroom/strongroom/internal/platform/aws/awslogin"
 	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
@@ -42,8 +38,7 @@ func (c *client) Zones() int { return len(c.subnets) }
 
 func (c *client) Login(ctx context.Context) (err error) {
 	const hint = `set AWS_PROFILE, or run "aws sso login"`
-	sender := awshttp.NewBuildableClient().WithTransportOptions(proxy.UseEnvironment)
-	c.config, err = config.LoadDefaultConfig(ctx, config.WithHTTPClient(sender), config.WithRegion(c.region))
+	c.config, err = awslogin.Load(ctx, c.region)
 	if err != nil {
 		return hints.With(err, hint)
 	}
@@ -64,9 +59,6 @@ func (c *client) Login(ctx context.Context) (err error) {
 
 func (c *client) Credentials(ctx context.Context) ([]string, error) {
 	keys, err := c.config.Credentials.Retrieve(ctx)
-	if _, quotesKeys := errors.AsType[*processcreds.ProviderError](err); quotesKeys {
-		return nil, errors.New("the profile's credential_process returned no valid credentials")
-	}
 	return []string{
 		"AWS_ACCESS_KEY_ID=" + keys.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + keys.SecretAccessKey, "AWS_SESSION_TOKEN=" + keys.SessionToken,
 		"AWS_REGION=" + c.region, // The seal prefers this variable to its own setting.

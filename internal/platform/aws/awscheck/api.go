@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"encoding/xml"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -18,11 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/proxy"
+	"github.com/strongroom/strongroom/internal/platform/aws/awslogin"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
@@ -66,8 +62,7 @@ func harmless(r *http.Request, body []byte) bool {
 func (c *checker) login(ctx context.Context) error {
 	var err error
 	c.baseEndpoint, err = account.Summary(c.s, "login", func() (string, error) {
-		sender := awshttp.NewBuildableClient().WithTransportOptions(proxy.UseEnvironment)
-		loaded, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(sender), config.WithRegion(c.Region))
+		loaded, err := awslogin.Load(ctx, c.Region)
 		if err != nil {
 			return "", err
 		}
@@ -75,10 +70,6 @@ func (c *checker) login(ctx context.Context) error {
 			c.s.UseTransport(client.GetTransport())
 		}
 		c.credentials, err = loaded.Credentials.Retrieve(ctx)
-		if _, ok := errors.AsType[*processcreds.ProviderError](err); ok {
-			// The SDK's error quotes the program's output, which contains the keys.
-			return "", hints.With(errors.New("the profile's credential_process returned no valid credentials"), "run that program yourself")
-		}
 		return aws.ToString(loaded.BaseEndpoint), err
 	})
 	if err != nil {

@@ -10,13 +10,12 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/ebs"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/strongroom/strongroom/internal/base/proxy"
+	"github.com/strongroom/strongroom/internal/platform/aws/awslogin"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 )
 
@@ -108,8 +107,7 @@ func (l describer) DescribeImages(ctx context.Context, in *ec2.DescribeImagesInp
 
 // Connect uses the SDK's default credential chain.
 func Connect(ctx context.Context, region string) (Clients, error) {
-	sender := awshttp.NewBuildableClient().WithTransportOptions(proxy.UseEnvironment)
-	c, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(sender), config.WithRegion(region), config.WithRetryer(retryer))
+	c, err := awslogin.Load(ctx, region, config.WithRetryer(retryer))
 	if err != nil {
 		return Clients{}, fmt.Errorf("cannot load the AWS configuration: %w", err)
 	}
