@@ -38,12 +38,10 @@ type sandbox struct {
 
 // openSandbox starts the keeper and mounts the work directory.
 func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error) {
-	start := (*exec.Cmd).Start
 	if os.Geteuid() != 0 {
 		if err := requireSubordinateIDs(); err != nil {
 			return nil, err
 		}
-		start = userns.Start
 	}
 	b := &sandbox{log: log, ended: make(chan error, 1)}
 	// The keeper is cat: its echo signals that the namespaces are ready, and it exits at end of file.
@@ -65,7 +63,7 @@ func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error
 		output := firstOf(stderr.String(), err.Error())
 		return hints.With(fmt.Errorf("cannot create the namespaces of the sandbox: %s", output), namespaceHint(output))
 	}
-	err = start(b.keeper)
+	err = userns.Start(b.keeper)
 	if err != nil && b.keeper.Process == nil {
 		return nil, fmt.Errorf("cannot start unshare: %w", err)
 	}

@@ -97,14 +97,25 @@ func (m mapping) apply(pid int) error {
 // capabilities of root. Its arguments are the two file descriptors.
 const handshake = `echo >&%[1]d && read -r _ <&%[2]d && exec "$@" %[1]d>&- %[2]d<&-`
 
-// Start is [exec.Cmd.Start] in a new user namespace. After an error, the command's Stderr may contain the reason.
-func Start(cmd *exec.Cmd) error {
+// Start is [exec.Cmd.Start], for an ordinary user in a new user namespace. After an error, the command's Stderr may contain
+// the reason.
+//
+// A launcher is the beginning of a command line that runs outside the namespace. It must execute the rest in its own
+// process, with its file descriptors, as "systemd-run --scope" does.
+func Start(cmd *exec.Cmd, launcher ...string) error {
+	if os.Geteuid() == 0 {
+		if err := wrap(cmd, launcher); err != nil {
+			return err
+		}
+		return cmd.Start()
+	}
 	all, err := mappings()
 	if err != nil {
 		return err
 	}
-	unshare, err := exec.LookPath("unshare")
-	if err != nil {
+	descriptor := 3 + len(cmd.ExtraFiles)
+	script := fmt.Sprintf(handshake, descriptor, descriptor+1)
+	if err := wrap(cmd, slices.Concat(launcher, []string{"unshare", "--user", "--", "/bin/sh", "-c", script, "sh"})); err != nil {
 		return err
 	}
 	entered, reportsEntered, err := os.Pipe()
@@ -118,11 +129,7 @@ func Start(cmd *exec.Cmd) error {
 	}
 	defer mapped.Close()
 
-	descriptor := 3 + len(cmd.ExtraFiles)
-	script := fmt.Sprintf(handshake, descriptor, descriptor+1)
 	cmd.ExtraFiles = append(cmd.ExtraFiles, reportsEntered, awaitsMapped)
-	cmd.Args = slices.Concat([]string{"unshare", "--user", "--", "/bin/sh", "-c", script, "sh", cmd.Path}, cmd.Args[1:])
-	cmd.Path = unshare
 	err = cmd.Start()
 	reportsEntered.Close()
 	awaitsMapped.Close()
@@ -137,9 +144,23 @@ func Start(cmd *exec.Cmd) error {
 	return nil
 }
 
+// wrap makes a command the last arguments of another one.
+func wrap(cmd *exec.Cmd, outer []string) error {
+	if len(outer) == 0 {
+		return nil
+	}
+	path, err := exec.LookPath(outer[0])
+	if err != nil {
+		return err
+	}
+	cmd.Args = slices.Concat(outer, []string{cmd.Path}, cmd.Args[1:])
+	cmd.Path = path
+	return nil
+}
+
 func mapIDs(pid int, all []mapping, entered, mapped *os.File) error {
 	if _, err := entered.Read(make([]byte, 1)); err != nil {
-		return errors.New("unshare has not created a user namespace")
+		return errors.New("no user namespace was created")
 	}
 	for _, m := range all {
 		if err := m.apply(pid); err != nil {

@@ -2,7 +2,7 @@ package userns
 
 import "testing"
 
-// Package image tests Start, with its sandbox.
+// The packages image and container test Start.
 
 func TestSubordinateIDsAreTheFirstRangeThatIsLargeEnough(t *testing.T) {
 	for content, want := range map[string]int{

@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"errors"
+	"os/exec"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
@@ -16,8 +17,8 @@ type engine interface {
 	// Check finds what this computer lacks.
 	Check(context.Context) error
 	create(ctx context.Context, name, image string, seed []byte) error
-	// commandLine adds what the background process needs to run such machines.
-	commandLine(argv ...string) []string
+	// start starts the background process with what it needs to run such machines.
+	start(*exec.Cmd) error
 	// warnings are shown before machines start.
 	warnings() []string
 }
@@ -30,7 +31,7 @@ func (n nspawn) create(ctx context.Context, name, image string, seed []byte) err
 	return n.machines.Container(name).Create(ctx, image, seed)
 }
 
-func (nspawn) commandLine(argv ...string) []string { return container.CommandLine(argv...) }
+func (nspawn) start(cmd *exec.Cmd) error { return container.Start(cmd) }
 
 func (nspawn) warnings() []string { return []string{control.ContainerWarning} }
 
@@ -48,7 +49,7 @@ func (q qemuEngine) create(ctx context.Context, name, image string, seed []byte)
 	return q.machines.Create(ctx, name, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware})
 }
 
-func (qemuEngine) commandLine(argv ...string) []string { return argv }
+func (qemuEngine) start(cmd *exec.Cmd) error { return cmd.Start() }
 
 func (qemuEngine) warnings() []string {
 	if !qemu.Emulated(qemu.AMD64) {

@@ -8,9 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/userns"
 )
 
 // Check finds what this computer lacks to run containers.
@@ -28,7 +28,7 @@ func Check(ctx context.Context) error {
 	if err := errors.Join(problems...); err != nil {
 		return err
 	}
-	if err := run(ctx, CommandLine("unshare", "--net", "ip", "tuntap", "add", "mode", "tap")...); err != nil {
+	if err := runWith(ctx, Start, "unshare", "--net", "ip", "tuntap", "add", "mode", "tap"); err != nil {
 		return hints.With(fmt.Errorf("create the namespaces of a container: %w", err),
 			"install the packages uidmap and dbus-user-session, and allow user namespaces and /dev/net/tun for this account")
 	}
@@ -43,19 +43,19 @@ func checkGroup() error {
 	return errors.Join(group.Close(), removeGroup(group.Name()))
 }
 
-// CommandLine returns a command line that runs a program so that it can boot containers.
-func CommandLine(argv ...string) []string {
+// Start starts a program so that it can boot containers.
+func Start(cmd *exec.Cmd) error {
 	if !hasServiceManager() {
-		return asRoot(argv...)
+		return startAsRoot(cmd)
 	}
 	scope := []string{"systemd-run", "--scope", "--quiet", "--collect", "--property=Delegate=yes", "--description=Strongroom lab"}
 	if os.Geteuid() != 0 {
 		scope = append(scope, "--user")
 	}
-	return slices.Concat(scope, asRoot(argv...))
+	return userns.Start(cmd, scope...)
 }
 
-// Environment returns the only variables that [CommandLine] and the engine need.
+// Environment returns the only variables that [Start] and the engine need.
 func Environment() []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + os.Getenv("XDG_RUNTIME_DIR")}
 }
@@ -70,29 +70,35 @@ func hasServiceManager() bool {
 	return err == nil
 }
 
-// asRoot gives an ordinary user's program a user namespace, in which the node's accounts are subordinate ids.
-func asRoot(argv ...string) []string {
-	if os.Geteuid() == 0 {
-		return argv
-	}
-	return slices.Concat([]string{"unshare", "--map-root-user", "--map-auto", "--"}, argv)
-}
+// startAsRoot gives an ordinary user's program a user namespace, in which the node's accounts are subordinate ids.
+func startAsRoot(cmd *exec.Cmd) error { return userns.Start(cmd) }
 
 // RemoveAll is [os.RemoveAll] for a directory that may contain files of a container's accounts.
 func RemoveAll(ctx context.Context, path string) error {
 	err := os.RemoveAll(path)
 	if errors.Is(err, fs.ErrPermission) {
-		return run(ctx, asRoot("rm", "-rf", "--", path)...)
+		return runWith(ctx, startAsRoot, "rm", "-rf", "--", path)
 	}
 	return err
 }
 
-func run(ctx context.Context, argv ...string) error {
+func run(ctx context.Context, argv ...string) error { return runWith(ctx, (*exec.Cmd).Start, argv...) }
+
+func runWith(ctx context.Context, start func(*exec.Cmd) error, argv ...string) error {
+	var output bytes.Buffer
 	tool := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	tool.Env = Environment()
-	output, err := tool.CombinedOutput()
+	tool.Stdout = &output
+	tool.Stderr = &output
+	err := start(tool)
+	if err == nil {
+		err = tool.Wait()
+	}
+	if err != nil && output.Len() > 0 {
+		return fmt.Errorf("%s: %w: %s", argv[0], err, bytes.TrimSpace(output.Bytes()))
+	}
 	if err != nil {
-		return fmt.Errorf("%s: %w: %s", argv[0], err, bytes.TrimSpace(output))
+		return fmt.Errorf("%s: %w", argv[0], err)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -31,9 +32,10 @@ func (l Lab) Status(ctx context.Context) (supervisor.Power, error) {
 	return reply.Status.Power, err
 }
 
-// SwitchOn starts a machine unless it is on. If necessary, it first runs the command, which must call [Lab.Serve].
-func (l Lab) SwitchOn(ctx context.Context, m supervisor.Machine, command []string) error {
-	if err := l.ensureRunning(ctx, command); err != nil {
+// SwitchOn starts a machine unless it is on. If necessary, it first passes the command to start. The command
+// must call [Lab.Serve].
+func (l Lab) SwitchOn(ctx context.Context, m supervisor.Machine, start func(*exec.Cmd) error, command ...string) error {
+	if err := l.ensureRunning(ctx, start, command); err != nil {
 		return hints.With(fmt.Errorf("start the lab: %w", err), "see "+l.path(supervisor.LogName))
 	}
 	_, err := l.Send(ctx, supervisor.Request{Verb: supervisor.Start, Machine: m})
@@ -63,7 +65,7 @@ func (l Lab) Stop(ctx context.Context) error {
 	})
 }
 
-func (l Lab) ensureRunning(ctx context.Context, command []string) error {
+func (l Lab) ensureRunning(ctx context.Context, start func(*exec.Cmd) error, command []string) error {
 	ping := func(ctx context.Context) error {
 		_, err := l.Send(ctx, supervisor.Request{Verb: supervisor.Status})
 		return err
@@ -79,7 +81,7 @@ func (l Lab) ensureRunning(ctx context.Context, command []string) error {
 	process := supervisor.Command(command, container.Environment())
 	process.Dir = "/"
 	process.Stderr = log
-	if err := process.Start(); err != nil {
+	if err := start(process); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

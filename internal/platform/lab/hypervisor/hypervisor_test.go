@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -60,7 +61,7 @@ func TestLabEndsWhenItsDirectoryIsDeleted(t *testing.T) {
 
 func TestFailedStartNamesTheLog(t *testing.T) {
 	l := Lab(t.TempDir())
-	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, []string{"false"}); err == nil || !strings.Contains(err.Error(), l.path(supervisor.LogName)) {
+	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, (*exec.Cmd).Start, "false"); err == nil || !strings.Contains(err.Error(), l.path(supervisor.LogName)) {
 		t.Errorf("the error is %v", err)
 	}
 }
