@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
