@@ -62,7 +62,7 @@ func (d driver) start(ctx context.Context, r *clusterdir.Run, m vm.Machine, with
 	}
 	placed.WithoutSeed = withoutSeed
 	placed.Alone = r.Provider.Cluster().Size == 1
-	return d.lab.SwitchOn(ctx, placed, d.start, r.Program, "lab", "serve", string(d.lab))
+	return d.lab.SwitchOn(ctx, placed, d.launch, r.Program, "lab", "serve", string(d.lab))
 }
 
 func (d driver) Destroy(ctx context.Context, _ *clusterdir.Run, m vm.Machine) ([]clusterdir.Task, error) {

@@ -17,8 +17,8 @@ type engine interface {
 	// Check finds what this computer lacks.
 	Check(context.Context) error
 	create(ctx context.Context, name, image string, seed []byte) error
-	// start starts the background process with what it needs to run such machines.
-	start(*exec.Cmd) error
+	// launch starts the background process with what it needs to run such machines.
+	launch(*exec.Cmd) error
 	// warnings are shown before machines start.
 	warnings() []string
 }
@@ -31,7 +31,7 @@ func (n nspawn) create(ctx context.Context, name, image string, seed []byte) err
 	return n.machines.Container(name).Create(ctx, image, seed)
 }
 
-func (nspawn) start(cmd *exec.Cmd) error { return container.Start(cmd) }
+func (nspawn) launch(cmd *exec.Cmd) error { return container.Start(cmd) }
 
 func (nspawn) warnings() []string { return []string{control.ContainerWarning} }
 
@@ -49,7 +49,7 @@ func (q qemuEngine) create(ctx context.Context, name, image string, seed []byte)
 	return q.machines.Create(ctx, name, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware})
 }
 
-func (qemuEngine) start(cmd *exec.Cmd) error { return cmd.Start() }
+func (qemuEngine) launch(cmd *exec.Cmd) error { return cmd.Start() }
 
 func (qemuEngine) warnings() []string {
 	if !qemu.Emulated(qemu.AMD64) {
