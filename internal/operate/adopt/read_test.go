@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -20,4 +21,11 @@ func FuzzParseTemplate(f *testing.F) {
 			t.Error("a template without a server is accepted")
 		}
 	})
+}
+
+func TestDeeplyNestedTemplateIsRefused(t *testing.T) {
+	_, err := parseTemplate("move", []byte("a = "+strings.Repeat("[", 100)))
+	if err == nil || !strings.Contains(err.Error(), "nested more than") {
+		t.Errorf("got %v", err)
+	}
 }

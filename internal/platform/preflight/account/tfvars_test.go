@@ -27,7 +27,7 @@ func TestVariablesOverrideEachOtherAsInTerraform(t *testing.T) {
 }
 
 func TestDeepNestingIsRefused(t *testing.T) {
-	_, err := parse("a.tfvars", []byte("a = "+strings.Repeat("[", mostTokens)))
+	_, err := parse("a.tfvars", []byte("a = "+strings.Repeat("[", 100)))
 	if err == nil || !strings.Contains(err.Error(), "more than") {
 		t.Errorf("got %v", err)
 	}
