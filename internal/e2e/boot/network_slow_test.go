@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
@@ -71,20 +69,9 @@ func bondedNetwork(lease *network.Lease) string {
 // seedDisk is a cidata volume with the credentials of a node.
 func seedDisk(t *testing.T, credentials []qemu.Credential) *qemu.Disk {
 	t.Helper()
-	files := map[string][]byte{}
-	for _, c := range credentials {
-		files[strings.Replace(c.Name, node.CredentialConfig, seed.Config, 1)] = c.Value.Reveal()
-	}
+	files := seedFiles(credentials)
 	files[seed.Config] = regexp.MustCompile(`egress += \[.*\]`).ReplaceAll(files[seed.Config], []byte(byName))
-	volume, err := seed.Image(files, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(t.TempDir(), "seed.raw")
-	if err := os.WriteFile(path, volume, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return newDisk(t, path)
+	return newDisk(t, writeSeed(t, files, nil))
 }
 
 func TestBootWithNetworkBlock(t *testing.T) {

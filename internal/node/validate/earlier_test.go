@@ -1,12 +1,14 @@
 package validate_test
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestImageOfAnEarlierReleaseRefusesWhatCameLater(t *testing.T) {
@@ -94,5 +96,45 @@ func TestStrictEgressAllowsTheLogReceiverUnlessTheImageIsEarlier(t *testing.T) {
 		if got := mistakes(t, content, earlier); strings.Contains(got, "firewall.log_receivers") == c.earlierAllows {
 			t.Errorf("%+v, earlier: got %q", c, got)
 		}
+	}
+}
+
+func TestLaterKeyIsFoundInEverySyntaxThatNodesRead(t *testing.T) {
+	image := defaultImage(t)
+	image.StatedLevel = feature.KeyHolders
+	content := plain + fmt.Sprintf(`snapshot {
+		recipients = [%q]
+		sink "s3" {
+			bucket = "backup"
+			region = "eu-central-1"
+			ca_pem = %q
+		}
+	}
+	`, ageKey, certtest.NewCA(t, certtest.Today()).PEM)
+	for name, written := range map[string]string{
+		"plain HCL":            content,
+		"the server's syntax":  content + `server { "ui" = true }`,
+		"a no-break space":     strings.Replace(content, "api_addr ", "api_addr\u00a0", 1),
+		"a comment in Latin-1": content + "# caf\xe9\n",
+	} {
+		if got := mistakes(t, written, image); !strings.Contains(got, "the key snapshot.sink.s3.ca_pem") {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestOnlyNewImagesReadAMACAddressAsSwitchesPrintIt(t *testing.T) {
+	withMAC := func(mac string) string {
+		return plain + "network {\nethernet \"main\" {\ndhcp4 = true\nmatch { macaddress = \"" + mac + "\" }\n}\n}\n"
+	}
+	current := defaultImage(t)
+	current.StatedLevel = feature.Current
+	earlier := current
+	earlier.StatedLevel = feature.KeyHolders
+	if got := mistakes(t, withMAC("3cec-ef1a-2b03"), current) + mistakes(t, withMAC("3C-EC-EF-1A-2B-03"), earlier); got != "" {
+		t.Error(got)
+	}
+	if got := mistakes(t, withMAC("3cec-ef1a-2b03"), earlier); !strings.Contains(got, `write "3c:ec:ef:1a:2b:03"`) {
+		t.Errorf("got %q", got)
 	}
 }

@@ -22,6 +22,7 @@ type addition struct {
 	holders      bool     // SSH keys and hardware keys, and secrets without a sink
 	spellings    bool     // see earlier.checkSpelling
 	logReceiver  bool     // see earlier.checkReceiver
+	macSpellings bool     // those that net.ParseMAC refuses
 }
 
 // additions are in the order of the releases. A test fails for a name in the schema that is neither here nor in the
@@ -69,6 +70,7 @@ var additions = []addition{
 		names:       []string{"client_listener", "tls.issuer.acme.account_key"},
 		credentials: []string{"strongroom.listener."},
 	},
+	{level: feature.StoreCA, macSpellings: true},
 }
 
 // unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.
@@ -87,6 +89,7 @@ func unknownTo(level feature.Level) (unknown *addition) {
 		unknown.holders = unknown.holders || a.holders
 		unknown.spellings = unknown.spellings || a.spellings
 		unknown.logReceiver = unknown.logReceiver || a.logReceiver
+		unknown.macSpellings = unknown.macSpellings || a.macSpellings
 	}
 	return unknown
 }
