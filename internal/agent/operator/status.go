@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -67,6 +68,8 @@ type Image struct {
 	Version   string `json:"version,omitempty"`
 	RootHash  string `json:"root_hash,omitempty"`
 	Hostcheck string `json:"hostcheck"` // its version
+	// FeatureLevel is that of hostcheck. Nodes below level 5 report none.
+	FeatureLevel feature.Level `json:"feature_level,omitempty"`
 }
 
 // Slots describes a node with two slots.

@@ -12,6 +12,7 @@ const (
 	KeyHolders  Level = 4 // nodes keep key shares for their holders
 	SecretStore Level = 4 // nodes move their credentials from the seed to the data partition
 	StoreCA     Level = 5 // an object store can have a private CA
+	CrossChain  Level = 5 // nodes keep renewing after a company's certificate in their chain has expired
 
 	// Current is the level of the images that this program bakes.
 	Current = StoreCA

@@ -191,7 +191,7 @@ func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Ent
 			entries[0].WarningAt = l.chain[0].NotBefore
 		}
 	}
-	return entries
+	return append(entries, e.Cross(l.chain, l.clusterCAs)...)
 }
 
 func (l *lister) usesFallback(ctx context.Context) bool {

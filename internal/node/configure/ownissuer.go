@@ -209,7 +209,7 @@ const beforeReloadHint = "let the cluster issue it, or first give the node such 
 
 // describe returns what an operator has to know about the pair that the server gets, or nil.
 func (c *ownIssuer) describe(pair keyring.Pair, kind pairKind, problem error) error {
-	expires := pair.Expires().UTC().Format(time.RFC3339)
+	expires := c.needs.Expires(pair).UTC().Format(time.RFC3339)
 	switch {
 	case c.needs.Expired(pair):
 		expired := fmt.Errorf("the node's certificate expired at %s, so the node cannot log in to renew it", expires)

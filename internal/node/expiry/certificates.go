@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
 )
 
 // mostCertificates is the length of the longest chain, and the size of the largest bundle whose CAs are all listed.
@@ -45,6 +47,19 @@ func (e Entry) Chain(chain, trusted, own []*x509.Certificate) []Entry {
 	}
 	return entries
 }
+
+// Cross returns an entry for the part of a chain that leads from a trusted root to a company's CA, if there is one.
+func (e Entry) Cross(chain, trusted []*x509.Certificate) []Entry {
+	_, cross := certificates.CutCross(chain, trusted)
+	if len(cross) == 0 {
+		return nil
+	}
+	company := Entry{Name: e.Name + "/company-ca", Remedy: CrossRemedy}
+	return []Entry{company.of(CA, certificates.FirstToExpire(cross))}
+}
+
+// CrossRemedy is for the certificates of a company's CA.
+const CrossRemedy = "have the company's CA sign the root CA again: docs/guides/certificates.md#your-companys-ca"
 
 // Bundle returns an entry for the CA that decides how long a bundle works, and spare entries for the others. That is the
 // CA of the chain if there is one, and otherwise the CA that lasts longest. The bundle must not be empty.
@@ -85,7 +100,7 @@ func longestLasting(cas []*x509.Certificate) *x509.Certificate {
 	}
 	var weakest []*x509.Certificate
 	for _, ca := range cas {
-		isBelow := func(c *x509.Certificate) bool { return !isRoot(c) && signs(ca, c) }
+		isBelow := func(c *x509.Certificate) bool { return !certificates.IsRoot(c) && signs(ca, c) }
 		if slices.ContainsFunc(cas, isBelow) {
 			continue
 		}
@@ -123,10 +138,10 @@ func pathOf(chain, trusted []*x509.Certificate) (issuers []*x509.Certificate, an
 
 // issuerOf prefers a trusted root, at which clients stop even if the chain continues with a cross-signed copy of it.
 func issuerOf(c *x509.Certificate, presented, trusted []*x509.Certificate) *x509.Certificate {
-	if isRoot(c) {
+	if certificates.IsRoot(c) {
 		return nil
 	}
-	roots := slices.DeleteFunc(slices.Clone(trusted), func(ca *x509.Certificate) bool { return !isRoot(ca) })
+	roots := slices.DeleteFunc(slices.Clone(trusted), func(ca *x509.Certificate) bool { return !certificates.IsRoot(ca) })
 	for _, candidates := range [][]*x509.Certificate{roots, presented, trusted} {
 		signers := slices.DeleteFunc(slices.Clone(candidates), func(ca *x509.Certificate) bool { return !signs(ca, c) })
 		if len(signers) > 0 {
@@ -139,7 +154,5 @@ func issuerOf(c *x509.Certificate, presented, trusted []*x509.Certificate) *x509
 func signs(ca, c *x509.Certificate) bool {
 	return bytes.Equal(ca.RawSubject, c.RawIssuer) && c.CheckSignatureFrom(ca) == nil
 }
-
-func isRoot(c *x509.Certificate) bool { return c.IsCA && bytes.Equal(c.RawSubject, c.RawIssuer) }
 
 func byEnd(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }

@@ -36,6 +36,22 @@ func summary(entries []Entry) string {
 	return strings.Join(parts, ", ")
 }
 
+func TestCompanysCertificateIsListedApartFromTheNodesOwn(t *testing.T) {
+	year := certtest.Validity{From: time.Now().AddDate(-1, 0, 0), Until: time.Now().AddDate(1, 0, 0)}
+	root := certtest.NewCA(t, year)
+	trusted := parse(root.PEM)
+	cross := root.Intermediate(year).Redate(trusted[0], certtest.Validity{From: year.From, Until: time.Now().AddDate(0, 0, 60)})
+	leaf, _ := root.Issue(year, "node.example")
+	chain := append(parse(leaf), cross)
+	e := Entry{Name: "tls.cert"}
+	if own := e.Chain(chain, trusted, chain); len(own) != 1 || e.Cross(chain[:1], trusted) != nil {
+		t.Errorf("the node's own entries are %v", own)
+	}
+	if got := e.Cross(chain, trusted)[0]; got.Name != "tls.cert/company-ca" || got.StateAt(time.Now()) != Warning {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestTheCAThatIsNeededCounts(t *testing.T) {
 	old := certtest.NewCA(t, ending(20))
 	next := certtest.NewCA(t, ending(900))

@@ -38,15 +38,27 @@ func (n Needs) Best(pairs []Pair) int {
 	return -1
 }
 
-// Expired reports whether a certificate of the pair's chain has expired.
-func (n Needs) Expired(p Pair) bool { return n.Now.After(p.Expires()) }
+// own returns a pair without the certificates that lead from the trusted root to a company's CA. Only clients need them, so
+// their dates never stop the node.
+func (n Needs) own(p Pair) Pair {
+	trusted, _ := certificates.Parse(n.CA) // No chain passes the verification then.
+	p.Chain, _ = certificates.CutCross(p.Chain, trusted)
+	return p
+}
+
+// Expires returns when the node can no longer log in with a pair.
+func (n Needs) Expires(p Pair) time.Time { return n.own(p).Expires() }
+
+// Expired reports whether that time has passed.
+func (n Needs) Expired(p Pair) bool { return n.Now.After(n.Expires(p)) }
 
 func (n Needs) hasNames(p Pair) bool { return len(Missing(p.Chain[0], n.Names)) == 0 }
 
 // Due reports whether a pair lacks a name, or has passed two thirds of its life.
 func (n Needs) Due(p Pair) bool {
-	life := p.Expires().Sub(p.Chain[0].NotBefore)
-	return !n.hasNames(p) || n.Now.After(p.Expires().Add(-life/3))
+	end := n.Expires(p)
+	life := end.Sub(p.Chain[0].NotBefore)
+	return !n.hasNames(p) || n.Now.After(end.Add(-life/3))
 }
 
 // Check returns an error unless the node can serve and log in with a new chain.
@@ -59,7 +71,7 @@ func (n Needs) Check(chain []*x509.Certificate) error {
 		return hints.With(fmt.Errorf("the certificate is not valid for %s", strings.Join(missing, ", ")),
 			"have it signed with all names of the node's request")
 	}
-	for _, cert := range chain {
+	for _, cert := range n.own(Pair{Chain: chain}).Chain {
 		if n.Now.Before(cert.NotBefore) || n.Now.After(cert.NotAfter) {
 			return hints.With(fmt.Errorf("the certificate %q is valid from %s until %s, and this node's clock is at %s",
 				cert.Subject, date(cert.NotBefore), date(cert.NotAfter), date(n.Now)), "have it signed again, or correct the clock")
@@ -80,6 +92,8 @@ func (n Needs) Check(chain []*x509.Certificate) error {
 
 // CheckRenewal is [Needs.Check] for a pair that replaces another one without an operator.
 func (n Needs) CheckRenewal(old, renewed Pair) error {
+	old = n.own(old)
+	renewed = n.own(renewed)
 	oldIsEnough := n.Best([]Pair{old}) == 0 && n.hasNames(old)
 	n.Names = old.NextNames(n.Names)
 	if err := n.Check(renewed.Chain); err != nil {

@@ -42,10 +42,7 @@ func (p Pair) TLS() (*tls.Certificate, error) {
 }
 
 // Expires returns when the first certificate of the chain expires.
-func (p Pair) Expires() time.Time {
-	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
-	return slices.MinFunc(p.Chain, byEnd).NotAfter
-}
+func (p Pair) Expires() time.Time { return certificates.FirstToExpire(p.Chain).NotAfter }
 
 // endsWithCA reports whether the expiry of an intermediate CA has cut the certificate's life short.
 func (p Pair) endsWithCA() bool {

@@ -32,11 +32,31 @@ func (ca *CA) SignRequest(request []byte, valid Validity, changes ...func(*x509.
 	return PEM(Sign(ca.t, template, ca.cert, template.PublicKey, ca.key))
 }
 
+// SignCA is [CA.SignRequest] for a request that states the extensions of a CA, which it copies.
+func (ca *CA) SignCA(request []byte, valid Validity, changes ...func(*x509.Certificate)) (certPEM []byte) {
+	ca.t.Helper()
+	block, _ := pem.Decode(request)
+	csr, err := x509.ParseCertificateRequest(block.Bytes)
+	must.NoError(ca.t, err)
+	asked := &x509.Certificate{RawSubject: csr.RawSubject, ExtraExtensions: csr.Extensions, NotBefore: valid.From, NotAfter: valid.Until}
+	template := Sign(ca.t, asked, ca.cert, csr.PublicKey, ca.key)
+	for _, change := range changes {
+		change(template)
+	}
+	return PEM(Sign(ca.t, template, ca.cert, template.PublicKey, ca.key))
+}
+
 // Constrained returns a CA below this one, whose name constraints permit only one domain.
 func (ca *CA) Constrained(valid Validity, domain string) *CA {
 	ca.t.Helper()
+	return ca.IntermediateWith(valid, func(c *x509.Certificate) { c.PermittedDNSDomains = []string{domain} })
+}
+
+// IntermediateWith returns a CA below this one, whose certificate is changed before it is signed.
+func (ca *CA) IntermediateWith(valid Validity, change func(*x509.Certificate)) *CA {
+	ca.t.Helper()
 	below := ca.Intermediate(valid)
-	below.cert.PermittedDNSDomains = []string{domain}
+	change(below.cert)
 	below.cert = Sign(ca.t, below.cert, ca.cert, below.key.Public(), ca.key)
 	below.PEM = PEM(below.cert)
 	return below

@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -50,6 +51,7 @@ const askTimeout = 8 * time.Second
 func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (operator.NodeStatus, error) {
 	s := operator.NodeStatus{Node: call.Node, Time: time.Now().UTC(), Notices: node.Notices(r.Root)}
 	s.Image.Hostcheck = r.Version
+	s.Image.FeatureLevel = feature.Current
 	s.MACs = r.macs()
 	// The files come first. On a slow processor, parsing them would use up the time in which the others must answer.
 	s.Problems = readParts(ctx, &s, []part{
