@@ -43,11 +43,12 @@ func newCreateRootCommand() *cobra.Command {
 nodes may be certified for to DIR/node-names.txt. It keeps a CA that exists there, also one that OpenSSL has made.
 
 Keep the names of people outside the nodes' domains. Whoever has the key can log in as an administrator, so store it
-offline while you do not need it.`,
-		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net --nodes 10.0.1.0/24`,
+offline while you do not need it. With --logins, a new CA gets name constraints, so it can certify no other domains.`,
+		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net --nodes 10.0.1.0/24 --logins admins.example.net`,
 		Args:    oneCADirectory,
 	}
 	nodes := c.Flags().StringArray("nodes", nil, "a `DOMAIN` or a network of the nodes and their load balancer; repeatable")
+	logins := c.Flags().StringArray("logins", nil, "a `DOMAIN` of people's logins, to which and to --nodes the CA is constrained; repeatable")
 	name := c.Flags().String("name", "Strongroom root CA", "the common `NAME` of the CA")
 	lifetime := c.Flags().String("lifetime", "3650d", "the `DURATION` for which the CA is valid")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -62,9 +63,13 @@ offline while you do not need it.`,
 		if err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		root, created, err := pki.CreateRoot(args[0], *name, scope, time.Now().Add(valid))
+		root, created, err := pki.CreateRoot(args[0], *name, scope, time.Now().Add(valid), *logins...)
 		if err != nil {
 			return err
+		}
+		isConstrained := len(root.Certificate.PermittedDNSDomains) > 0
+		if !isConstrained && (created || len(*logins) > 0) {
+			printErrLine(c, "imagebuild: warning: the CA can certify any name; only a new CA that is made with --logins has name constraints")
 		}
 		verb := "Kept"
 		if created {

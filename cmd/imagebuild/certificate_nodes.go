@@ -91,6 +91,9 @@ func (f *signFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if plan.Cross.Err != nil {
+		plan.Failures = append(plan.Failures, plan.Cross.Err)
+	}
 	if len(plan.Steps) == 0 {
 		return reportNothingToSign(c, plan)
 	}

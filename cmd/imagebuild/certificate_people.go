@@ -175,9 +175,13 @@ func newCertificateRequestCommand() *cobra.Command {
 		Use:   "request --key FILE --output FILE",
 		Short: "Make a signing request for a key that you keep",
 		Long: `request writes a signing request, which is not secret. It makes the key unless its file exists. Send the request to
-the holder of the CA, who chooses the name and the role with "imagebuild certificate issue --request".`,
-		Example: `  imagebuild certificate request --key bob.key --output bob.csr`,
-		Args:    noArguments,
+the holder of the CA, who chooses the name and the role with "imagebuild certificate issue --request".
+
+For the key of a cluster's root CA, the request is for your company's CA to sign, so that clients need to trust no new
+root. See docs/guides/certificates.md#your-companys-ca.`,
+		Example: `  imagebuild certificate request --key bob.key --output bob.csr
+  imagebuild certificate request --key prod/keys/ca-key.pem.age --output prod.csr`,
+		Args: noArguments,
 	}
 	key := c.Flags().String("key", "", "the `FILE` with your private key")
 	output := c.Flags().StringP("output", "o", "", "write the request to `FILE`, which must not exist")
@@ -185,7 +189,7 @@ the holder of the CA, who chooses the name and the role with "imagebuild certifi
 		if *key == "" || *output == "" {
 			return &usageError{c.CommandPath(), errors.New("--key and --output are required")}
 		}
-		request, err := pki.Request(*key)
+		request, next, err := makeRequest(keyfile.Find(*key))
 		if err != nil {
 			return err
 		}
@@ -196,8 +200,20 @@ the holder of the CA, who chooses the name and the role with "imagebuild certifi
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(c.OutOrStdout(), "Wrote %s. Send it to the holder of the CA, and keep %s.\n", *output, *key)
+		_, err = fmt.Fprintf(c.OutOrStdout(), "Wrote %s. %s\n", *output, next)
 		return err
 	}
 	return c
+}
+
+// makeRequest returns a signing request, and what to do with it.
+func makeRequest(keyPath string) (request []byte, next string, err error) {
+	request, err = pki.CrossRequest(keyPath)
+	if request != nil || err != nil {
+		folder := filepath.Join(filepath.Dir(keyPath), pki.CrossFolder)
+		return request, "Have your company's CA sign it as a subordinate CA, with its subject and its extensions. " +
+			"Put the answer and the company's CAs, including the root, into the folder " + folder + ".", err
+	}
+	request, err = pki.Request(keyPath)
+	return request, "Send it to the holder of the CA, and keep " + keyPath + ".", err
 }

@@ -44,6 +44,17 @@ func TestCreateCACompletesAnInterruptedRun(t *testing.T) {
 	}
 }
 
+func TestRootIsConstrainedOnlyIfItsLoginsAreKnown(t *testing.T) {
+	succeeds := withCAs(t)
+	succeeds("certificate issue ca --login a.any.test -o any.pem", "Wrote")
+	succeeds("certificate create-ca limited --nodes vault.test --logins admins.test", "Created")
+	succeeds("certificate issue limited --login a.admins.test -o a.pem", "Wrote")
+	if code, _, stderr := cli(strings.Fields("certificate issue limited --login a.any.test -o b.pem")...); code == exitOK || !strings.Contains(stderr, "constrained") {
+		t.Errorf("exit status %d, %q", code, stderr)
+	}
+	succeeds("certificate request --key limited/ca-key.pem -o ca.csr", "limited/company-ca")
+}
+
 func TestRenewalKeepsNameRoleAndLifetime(t *testing.T) {
 	succeeds := withCAs(t)
 	succeeds("certificate request --key bob.key -o bob.csr", "Wrote")

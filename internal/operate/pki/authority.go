@@ -4,7 +4,9 @@ package pki
 
 import (
 	"crypto"
+	"crypto/ecdsa"
 	"crypto/rand"
+	"crypto/sha1"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -41,8 +43,21 @@ func newCA(name string, notAfter time.Time, levels int) (Pair, error) {
 	}
 	template := caTemplate(name, notAfter, levels)
 	return withNewKey(func(key crypto.Signer) (*x509.Certificate, error) {
+		id, err := usualKeyID(key.Public())
+		if err != nil {
+			return nil, err
+		}
+		template.SubjectKeyId = id
 		return CA{Certificate: template, Key: key}.sign(template, key.Public())
 	})
+}
+
+// usualKeyID follows method 1 of RFC 5280, as most CAs do and package x509 does not. A cross-certificate must have the
+// same identifier as the root, also if its issuer ignores the one in the request.
+func usualKeyID(public crypto.PublicKey) ([]byte, error) {
+	point, err := public.(*ecdsa.PublicKey).Bytes()
+	id := sha1.Sum(point)
+	return id[:], err
 }
 
 func caTemplate(name string, notAfter time.Time, levels int) *x509.Certificate {

@@ -128,7 +128,7 @@ func (p Person) openCA(dir string) (CA, error) {
 		return CA{}, hints.With(fmt.Errorf("%s is among the names of nodes, so any node could get this login", p.Logins[i]),
 			"give people names outside of "+root.Nodes.String())
 	}
-	return root.Signer(), nil
+	return root.Signer(), checkLoginConstraints(root.Signer().Certificate, p.Logins)
 }
 
 func (o Order) sign(ca CA) (Pair, error) {

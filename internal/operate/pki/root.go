@@ -2,6 +2,7 @@ package pki
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -16,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
@@ -23,6 +25,7 @@ import (
 type Root struct {
 	CA
 	Nodes Scope
+	Cross Cross
 	login *CA // see [LoginKeyFile]
 }
 
@@ -32,8 +35,26 @@ const Backdating = time.Hour
 
 const intermediateLifetime = 5 * 365 * 24 * time.Hour
 
-// NewRoot makes a cluster's CA in memory.
-func NewRoot(name string, notAfter time.Time) (Pair, error) { return newCA(name, notAfter, 1) }
+// levelsBelowRoot allows the intermediate CA, or the login CA.
+const levelsBelowRoot = 1
+
+// NewRoot makes a cluster's CA in memory. See also [CA.Constrained].
+func NewRoot(name string, notAfter time.Time) (Pair, error) {
+	return newCA(name, notAfter, levelsBelowRoot)
+}
+
+// constrained is [CA.Constrained] for a pair.
+func (p Pair) constrained(nodes Scope, logins []string) (Pair, error) {
+	ca, err := p.CA()
+	if err != nil {
+		return Pair{}, err
+	}
+	ca, err = ca.Constrained(nodes, logins...)
+	if err != nil {
+		return Pair{}, err
+	}
+	return encodePair(ca.Certificate, ca.Key)
+}
 
 // ImportRoot reads the CA of an existing cluster. The result keeps all certificates of the file, and only them.
 func ImportRoot(certificatePath, keyPath string) (Pair, error) {
@@ -56,8 +77,8 @@ func ImportRoot(certificatePath, keyPath string) (Pair, error) {
 }
 
 // CreateRoot makes a cluster's CA in a directory. If the directory already has one, even one of another program,
-// CreateRoot keeps it and reports false.
-func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, created bool, err error) {
+// CreateRoot keeps it and reports false. The CA has name constraints only if the domains of its logins are known.
+func CreateRoot(dir, name string, nodes Scope, notAfter time.Time, logins ...string) (root *Root, created bool, err error) {
 	if len(nodes.Domains) == 0 {
 		return nil, false, errNoDomain
 	}
@@ -70,6 +91,9 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, 
 			"bring "+RootCertificateFile+" and "+RootKeyFile+" back, or use an empty directory for a new CA")
 	}
 	fresh, err := NewRoot(name, notAfter)
+	if err == nil && len(logins) > 0 {
+		fresh, err = fresh.constrained(nodes, logins)
+	}
 	if err != nil {
 		return nil, false, err
 	}
@@ -107,7 +131,7 @@ func OpenRoot(dir string) (*Root, error) {
 	if err != nil {
 		return nil, err
 	}
-	root := &Root{CA: ca, Nodes: nodes}
+	root := &Root{CA: ca, Nodes: nodes, Cross: ReadCross(dir, ca.Certificate)}
 	if err := root.openLogin(dir); err != nil {
 		return nil, err
 	}
@@ -124,8 +148,8 @@ func checkRoot(ca *x509.Certificate) error {
 		return fmt.Errorf("it is not a root CA, and clients that trust only %q would refuse the nodes", ca.Issuer)
 	case ca.MaxPathLenZero:
 		return errors.New("its path length of 0 allows no intermediate CA")
-	case len(ca.PermittedDNSDomains) > 0:
-		return errors.New("it has name constraints, so it cannot log in to sign the intermediate CA")
+	case !permits(ca, roles.AuthorityName):
+		return errors.New("its name constraints do not permit " + loginDomain + ", so it cannot log in to sign the intermediate CA")
 	case !allows(x509.ExtKeyUsageServerAuth) || !allows(x509.ExtKeyUsageClientAuth):
 		return errors.New("it lacks one of the usages serverAuth and clientAuth, and nodes need both")
 	}
@@ -149,9 +173,14 @@ func (r *Root) template(name string, lifetime time.Duration) *x509.Certificate {
 	}
 }
 
+// CheckNames returns why a node cannot get a certificate for these DNS names and IP addresses.
+func (r *Root) CheckNames(names []string) error {
+	return cmp.Or(r.Nodes.Check(names), CheckConstraints(r.Certificate, names))
+}
+
 // SignNode returns the certificate of a node, if all its DNS names and IP addresses are names of nodes.
 func (r *Root) SignNode(public crypto.PublicKey, names []string, lifetime time.Duration) (*x509.Certificate, error) {
-	if err := r.Nodes.Check(names); err != nil {
+	if err := r.CheckNames(names); err != nil {
 		return nil, err
 	}
 	template := r.template(names[slices.IndexFunc(names, isDNSName)], lifetime)

@@ -106,12 +106,28 @@ func (s Scope) Covers(ca *x509.Certificate) bool {
 	}
 	for _, network := range ca.PermittedIPRanges {
 		permitted, _ := netip.ParsePrefix(network.String()) // An invalid prefix overlaps nothing.
-		covers := func(own netip.Prefix) bool { return own.Overlaps(permitted) && own.Bits() <= permitted.Bits() }
-		if !slices.ContainsFunc(s.Networks, covers) {
+		if !s.coversNetwork(permitted) {
 			return false
 		}
 	}
 	return true
+}
+
+func (s Scope) coversNetwork(network netip.Prefix) bool {
+	return slices.ContainsFunc(s.Networks, func(own netip.Prefix) bool { return own.Overlaps(network) && own.Bits() <= network.Bits() })
+}
+
+// Samples returns names that a CA must permit for the whole scope: the domains, and both ends of each network.
+func (s Scope) Samples() []string {
+	samples := slices.Clone(s.Domains)
+	for _, network := range ipNets(s.Networks...) {
+		last := slices.Clone(network.IP)
+		for i := range last {
+			last[i] |= ^network.Mask[i]
+		}
+		samples = append(samples, network.IP.String(), last.String())
+	}
+	return samples
 }
 
 // constrain limits a CA to the scope. A type of name without a constraint would be unlimited.

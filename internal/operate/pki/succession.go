@@ -172,10 +172,11 @@ func (r *Root) Supersedes(chain ...*x509.Certificate) bool {
 	return r.login != nil && certificates.EscrowOf(chain...).Generation != r.Escrow().Generation
 }
 
-// Chain returns the result of [Root.SignNode] in PEM, with the CA that leads to the root.
+// Chain returns the result of [Root.SignNode] in PEM, with the CAs that lead to the root, and to the company's root.
 func (r *Root) Chain(signed *x509.Certificate) []byte {
-	if r.login == nil {
-		return certificates.Encode([]*x509.Certificate{signed})
+	chain := []*x509.Certificate{signed}
+	if r.login != nil {
+		chain = append(chain, r.login.Certificate)
 	}
-	return certificates.Encode([]*x509.Certificate{signed, r.login.Certificate})
+	return certificates.Encode(append(chain, r.Cross.For(keyring.Names(signed)).Chain...))
 }

@@ -33,6 +33,9 @@ func (s *Provider) certificateIsDue(n record) bool {
 	if certificates.EscrowOf(chain...).Generation != keys.Generation(s.dir) {
 		return true
 	}
+	if pki.ReadCross(s.dir.Path(clusterdir.KeysDir), roots[0]).For(chain[0].DNSNames).Difference(chain) != "" {
+		return true
+	}
 	end := chain[0].NotAfter
 	canLastLonger := end.Before(roots[0].NotAfter)
 	return canLastLonger && time.Until(end) < certificateLife/2

@@ -80,7 +80,7 @@ func (p *driver) checkCreation(ctx context.Context, missing []inventory.Machine)
 			continue
 		}
 		names, _ := m.Config.FixedNames()
-		err = errors.Join(root.Nodes.Check(names), p.image.Refuses(m.Config, validate.FirstBoot),
+		err = errors.Join(root.CheckNames(names), p.image.Refuses(m.Config, validate.FirstBoot),
 			validate.CheckFounder(p.image, m.Config, files, time.Now()))
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", m.Name, err))

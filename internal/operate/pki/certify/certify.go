@@ -43,6 +43,8 @@ type Plan struct {
 	Warnings []string
 	// Failures are what could not be examined, or was refused. They do not hold up the steps.
 	Failures []error
+	// Cross is the company's chain for the intermediate CA, or the reason why it cannot be used. That holds up no step.
+	Cross pki.Cross
 
 	members      []*nodeclient.Node
 	requests     []Request
@@ -51,7 +53,7 @@ type Plan struct {
 
 // Plan examines the nodes and the cluster, and changes nothing.
 func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
-	p := Plan{members: selection.Members}
+	p := Plan{members: selection.Members, Cross: s.Root.Cross}
 	for _, n := range p.members {
 		if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
 			return p, err
@@ -75,7 +77,8 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	if selection.Statuses == nil {
 		selection.Statuses = askStatuses(ctx, p.members)
 	}
-	client, reason, err := s.examineIntermediate(ctx, selection.Statuses)
+	p.Cross = crossForAll(p.Cross, selection.Statuses)
+	client, reason, err := s.withCross(p.Cross).examineIntermediate(ctx, selection.Statuses)
 	if err == nil {
 		client.Logout(ctx)
 	}
@@ -89,6 +92,10 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 		p.Failures = append(p.Failures, fmt.Errorf("cannot check the intermediate CA: %w", err))
 	case reason == otherRoot && !allTrustRoot, reason == fewerNames && !allNamesFit:
 		p.Failures = append(p.Failures, refusal(reason))
+	case reason == otherChain:
+		p.intermediate = &terms{awaitsStart: true, planned: reason}
+		p.step("Change the chain that the intermediate CA gives to renewed certificates, because %s.", reason)
+		p.warnOfChain(p.Cross)
 	case reason != "":
 		p.intermediate = &terms{awaitsStart: true, planned: reason}
 		p.step("Sign an intermediate CA for %s, because %s.", s.Root.Nodes, reason)
@@ -115,6 +122,12 @@ func (p *Plan) step(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
 
+func (p *Plan) warnOfChain(cross pki.Cross) {
+	if warning := cross.Consequence(); !slices.Contains(p.Warnings, warning) {
+		p.Warnings = append(p.Warnings, warning)
+	}
+}
+
 func (p *Plan) addNode(o nodeclient.Outcome[Request]) {
 	address := o.Node.Address
 	switch {
@@ -128,6 +141,12 @@ func (p *Plan) addNode(o nodeclient.Outcome[Request]) {
 	case o.Result.Reason != "":
 		p.requests = append(p.requests, o.Result)
 		p.step("Sign for %s as %s, because %s.", address, strings.Join(o.Result.Names, ", "), o.Result.Reason)
+	}
+	if o.Result.onlyForChain {
+		p.warnOfChain(o.Result.cross)
+	}
+	if o.Result.cross.Err != nil { // This node would get the chain with its next renewal.
+		p.Cross = o.Result.cross
 	}
 	if dropped := o.Result.Dropped; len(dropped) > 0 {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("%s loses the names %s. If clients or logins use them, add them to %s first.",
@@ -154,7 +173,7 @@ func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error
 		t.patience = patience
 		t.awaitsOnlyAnswer = !allSigned
 	}
-	switch err := s.keepIntermediate(ctx, p.members, t); {
+	switch err := s.withCross(p.Cross).keepIntermediate(ctx, p.members, t); {
 	case errors.Is(err, errDormant) && !t.awaitsStart:
 		s.Say("The intermediate CA was not checked, because the servers are sealed or not initialised. Run this command " +
 			"again when the cluster serves.")

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -71,13 +71,14 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 	if err := logins.CheckApart(s.Root.Certificate, s.Root.Nodes.Domains); err != nil {
 		return "", err
 	}
-	present, err := ReadIntermediate(ctx, api)
+	chain, err := readChain(ctx, api)
 	if err != nil {
 		return "", err
 	}
-	if present == nil {
+	if len(chain) == 0 {
 		return "the cluster has none", nil
 	}
+	present := chain[0]
 	domains, err := roles.IssuingDomains(ctx, api)
 	if err != nil {
 		return "", err
@@ -95,12 +96,23 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 		return "an earlier run has not finished", nil
 	case s.endsWithin(present, caMargin):
 		return "the present one is valid only until " + present.NotAfter.Format(time.DateOnly), nil
+	case s.Root.Cross.Difference(chain) != "":
+		return otherChain, nil
 	}
 	return "", nil
 }
 
 // ReadIntermediate returns the CA at which the nodes renew, or nil if there is none.
 func ReadIntermediate(ctx context.Context, api roles.API) (*x509.Certificate, error) {
+	chain, err := readChain(ctx, api)
+	if len(chain) == 0 {
+		return nil, err
+	}
+	return chain[0], nil
+}
+
+// readChain returns that CA, followed by the certificates that the server adds to it.
+func readChain(ctx context.Context, api roles.API) ([]*x509.Certificate, error) {
 	var config struct{ Data struct{ Default string } }
 	if err := api(ctx, http.MethodGet, engine+"config/issuers", nil, &config); err != nil {
 		return nil, err
@@ -108,15 +120,15 @@ func ReadIntermediate(ctx context.Context, api roles.API) (*x509.Certificate, er
 	if config.Data.Default == "" {
 		return nil, nil
 	}
-	var issuer struct{ Data struct{ Certificate string } }
+	var issuer struct {
+		Data struct {
+			Chain []string `json:"ca_chain"`
+		}
+	}
 	if err := api(ctx, http.MethodGet, engine+"issuer/default", nil, &issuer); err != nil {
 		return nil, err
 	}
-	chain, err := certificates.Parse([]byte(issuer.Data.Certificate))
-	if err != nil {
-		return nil, err
-	}
-	return chain[0], nil
+	return certificates.Parse([]byte(strings.Join(issuer.Data.Chain, "\n")))
 }
 
 // replaceIntermediate has the cluster make a key, and certifies it. The present CA issues until the new one is complete,
@@ -138,20 +150,11 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 	if err != nil {
 		return err
 	}
-	var imported struct {
-		Data struct {
-			IDs []string `json:"imported_issuers"`
-		}
-	}
-	signed := string(certificates.Encode([]*x509.Certificate{cert}))
-	if err := post("intermediate/set-signed", map[string]string{"certificate": signed}, &imported); err != nil {
+	id, err := importCertificate(ctx, api, cert)
+	if err != nil {
 		return err
 	}
-	if len(imported.Data.IDs) != 1 {
-		return fmt.Errorf("the server has imported %d certificates, want 1", len(imported.Data.IDs))
-	}
-	id := imported.Data.IDs[0]
-	if err := post("issuer/"+url.PathEscape(id), map[string]string{"leaf_not_after_behavior": truncate}, nil); err != nil {
+	if err := s.configureIssuer(ctx, api, id); err != nil {
 		return err
 	}
 	if err := post("config/issuers", map[string]string{"default": id}, nil); err != nil {
@@ -165,8 +168,11 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 }
 
 // KeepIntermediate signs the intermediate CA of the nodes' cluster if one is due. It waits for a cluster that is still
-// starting. It neither moves a cluster to another root CA, nor takes names away.
+// starting. It neither moves a cluster to another root CA, nor takes names away, nor changes only the CA's chain.
 func (s Signer) KeepIntermediate(ctx context.Context, nodes []*nodeclient.Node, patience time.Duration) error {
+	if len(s.Root.Cross.Chain) > 0 {
+		s = s.withCross(crossForAll(s.Root.Cross, askStatuses(ctx, nodes)))
+	}
 	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsStart: true})
 }
 
@@ -186,7 +192,13 @@ func (s Signer) keepIntermediate(ctx context.Context, nodes []*nodeclient.Node, 
 	}
 	defer client.Logout(ctx)
 	switch {
-	case reason == "":
+	case reason == "", reason == otherChain && reason != t.planned:
+		return nil
+	case reason == otherChain:
+		if err := s.configureIssuer(ctx, client.Do, "default"); err != nil {
+			return fmt.Errorf("cannot change the chain of the intermediate CA: %w", err)
+		}
+		s.Say("The intermediate CA has its new chain.")
 		return nil
 	case reason != t.planned && refusal(reason) != nil:
 		return refusal(reason)

@@ -134,6 +134,7 @@ func TestIntermediateInARealServer(t *testing.T) {
 	run("an interruption does no harm", testInterruptions)
 	run("a server that misses an answer is waited for", testMissedAnswer)
 	run("it is replaced before it expires", testExpiry)
+	run("it passes the company's chain on", testCompanyChain)
 	run("it is checked through a member that was not selected", testNewNodesJoin)
 	run("the root changes only for all nodes", testNewRoot)
 }
@@ -209,7 +210,7 @@ func testFewerNames(s *site, m *machine) {
 
 func testInterruptions(s *site, m *machine) {
 	for requests := 0; ; requests++ {
-		domain := fmt.Sprintf("more-%d.test", requests)
+		domain := fmt.Sprintf("more-%d.unused.test", requests)
 		must.NoError(s.t, s.Root.Nodes.Add(domain))
 		if !s.interrupt(requests) {
 			return

@@ -30,6 +30,9 @@ type Request struct {
 	Dropped []string
 	Reason  string // why the node needs a certificate; empty if it needs none
 	key     crypto.PublicKey
+	cross   pki.Cross
+	// onlyForChain means that the certificate itself is right.
+	onlyForChain bool
 }
 
 // noCertificate is the Reason of a new node.
@@ -68,7 +71,7 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 			r.Names = append(r.Names, name)
 		}
 	}
-	if err := s.Root.Nodes.Check(r.Names); err != nil {
+	if err := s.Root.CheckNames(r.Names); err != nil {
 		return Request{}, err
 	}
 	r.key, err = pki.ParseRequest([]byte(offer.Request))
@@ -83,6 +86,14 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 	if r.Reason == "" && len(r.Dropped) > 0 {
 		r.Reason = "its certificate contains names that the cluster cannot renew"
 	}
+	r.cross, err = s.crossForNode(ctx, n, r.Names)
+	if err != nil {
+		return Request{}, err
+	}
+	if r.Reason == "" {
+		r.Reason = s.whyChainIsDue(current, r.cross)
+		r.onlyForChain = r.Reason != ""
+	}
 	return r, nil
 }
 
@@ -90,7 +101,7 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 // The node must ask only for the names of the node.hcl that the inventory gives it, and must lose none.
 func (s Signer) ExamineUnattended(ctx context.Context, n *nodeclient.Node, expected *node.Config) (Request, error) {
 	r, err := s.Examine(ctx, n)
-	if err != nil || r.Reason == "" {
+	if err != nil || r.Reason == "" || r.onlyForChain {
 		return Request{}, err
 	}
 	if len(r.Dropped) > 0 {
@@ -158,7 +169,7 @@ func (s Signer) Grant(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
-	chain := messages.InstallParameters{Chain: string(s.Root.Chain(cert))}
+	chain := messages.InstallParameters{Chain: string(s.withCross(r.cross).Root.Chain(cert))}
 	outcome, err := callWhenIdle[messages.Outcome](ctx, r.Node, operator.InstallCertificate, chain)
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -30,6 +31,7 @@ import (
 type site struct {
 	Signer
 	t        *testing.T
+	dir      string // of the first root CA
 	api      *operatortest.Site
 	ca       []byte
 	server   *servertest.Server
@@ -45,19 +47,22 @@ type machine struct {
 	status operator.NodeStatus
 }
 
-func newRoot(t *testing.T, entries ...string) *pki.Root {
+func newRoot(t *testing.T, entries ...string) *pki.Root { return newRootIn(t, t.TempDir(), entries...) }
+
+func newRootIn(t *testing.T, dir string, entries ...string) *pki.Root {
 	var scope pki.Scope
 	for _, entry := range entries {
 		must.NoError(t, scope.Add(entry))
 	}
-	root, _, err := pki.CreateRoot(t.TempDir(), "root", scope, time.Now().AddDate(10, 0, 0))
+	root, _, err := pki.CreateRoot(dir, "root", scope, time.Now().AddDate(10, 0, 0), "admins.test", "unused.test", "localhost")
 	must.NoError(t, err)
 	return root
 }
 
 func newSite(t *testing.T) *site {
-	root := newRoot(t, "vault.test", "127.0.0.0/24")
-	return &site{Signer: Signer{Root: root, Mount: "cert", Say: func(s string) { t.Log(s) }}, t: t,
+	dir := t.TempDir()
+	root := newRootIn(t, dir, "vault.test", "127.0.0.0/24")
+	return &site{Signer: Signer{Root: root, Mount: "cert", Say: func(s string) { t.Log(s) }}, t: t, dir: dir,
 		api: operatortest.NewSite(t), ca: certtest.PEM(root.Certificate)}
 }
 
@@ -77,6 +82,7 @@ func (s *site) add(names ...string) *machine {
 	if s.server != nil {
 		m.status = operator.NodeStatus{APIAddr: s.server.URL, Server: operator.ServerStatus{State: operator.ServerActive}}
 	}
+	m.status.Image.FeatureLevel = feature.Current
 	m.Node = s.api.Start(fmt.Sprint("n", len(s.machines)), worker.Handlers{
 		operator.Status:             func(context.Context, *worker.Call) (any, error) { return m.reported(), nil },
 		operator.RequestCertificate: func(context.Context, *worker.Call) (any, error) { return m.offered(), nil },

@@ -102,7 +102,7 @@ func (m *machine) checkSignable(files map[string][]byte) error {
 	if !complete {
 		names = append(names, s.Root.Nodes.Domains[0]) // in place of what the template yields
 	}
-	errs := []error{n.CheckClusterCA(s.Root.Certificate), s.Root.Nodes.Check(names)}
+	errs := []error{n.CheckClusterCA(s.Root.Certificate), s.Root.CheckNames(names)}
 	if kind, name := m.Config.TLS.CA.Split(); kind == "credential" && !s.Root.IsTrustedBy(files[name]) {
 		errs = append(errs, fmt.Errorf("the credential %s does not contain the CA of cluster_ca", name))
 	}
