@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
 )
@@ -95,6 +96,8 @@ func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
 		steps, err = u.requestedReplacement(*f, isSettled)
 	case isSettled:
 		steps, err = keys.RemoveRetiredRoot(u.Run)
+	case derived.NeedsWiderRoot(u.Run, f.record, f.view):
+		steps = append(steps, keys.ConstrainRootAgain(u.Dir, f.view))
 	}
 	restater, repeatsKeys := u.Provider.(keyRestater)
 	if repeatsKeys && mayChange && err == nil && len(steps) == 0 {

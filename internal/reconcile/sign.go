@@ -24,8 +24,11 @@ func (u *up) planSignatures(ctx context.Context, v clusterdir.View) (certify.Sig
 	if err != nil {
 		return signer, certify.Plan{}, err
 	}
+	mayBeDue := func(n clusterdir.Node) bool {
+		return mayNeedSignature(n) || signer.Root.Cross.Difference(n.Presented()) != ""
+	}
 	// Most runs need to ask only the active node, about the intermediate CA.
-	if active := v.Select(clusterdir.Node.IsActive); len(active) > 0 && !slices.ContainsFunc(certified, mayNeedSignature) {
+	if active := v.Select(clusterdir.Node.IsActive); len(active) > 0 && !slices.ContainsFunc(certified, mayBeDue) {
 		plan, err := signer.Plan(ctx, certify.Selection{Members: clusterdir.Clients(active), Statuses: clusterdir.Statuses(active)})
 		if err != nil || len(plan.Steps)+len(plan.Failures) == 0 {
 			return signer, plan, err

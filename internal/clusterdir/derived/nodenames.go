@@ -45,6 +45,7 @@ func (f Facts) OpenRoot(dir clusterdir.Directory) (*pki.Root, error) {
 		return nil, err
 	}
 	f.extend(&root.Nodes)
+	root.Cross = root.Cross.For(f.certifiedNames(dir))
 	return root, nil
 }
 

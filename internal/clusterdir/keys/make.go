@@ -16,12 +16,16 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
+
+// CrossFolder contains the certificates of a company's CA that has signed the root CA.
+const CrossFolder = clusterdir.KeysDir + "/" + pki.CrossFolder
 
 const (
 	recipientFile = clusterdir.KeysDir + "/" + keyfile.RecipientFile
@@ -41,7 +45,9 @@ type Set struct {
 	// Files contain no private key in clear. Their names are relative to the directory.
 	Files map[string][]byte
 
-	key keyfile.Key
+	key   keyfile.Key
+	root  *pki.CA // nil if it is imported
+	nodes pki.Scope
 }
 
 // Make makes all keys of a cluster. A person may be listed with several roles. root is the CA of an existing cluster, or nil.
@@ -92,16 +98,29 @@ func (s *Set) AddSecret(name string, content []byte) (err error) {
 	return err
 }
 
-// LimitNodes sets the domains and networks that the certificates of nodes may name.
+// LimitNodes sets the domains and networks that the certificates of nodes may name, and constrains a new root CA to them.
 func (s *Set) LimitNodes(entries []string) error {
-	var scope pki.Scope
 	for _, entry := range entries {
-		if err := scope.Add(entry); err != nil {
+		if err := s.nodes.Add(entry); err != nil {
 			return err
 		}
 	}
-	s.Files[scopeFile] = scope.File()
+	s.Files[scopeFile] = s.nodes.File()
+	if s.root == nil {
+		return nil
+	}
+	root, err := s.root.Constrained(s.nodes)
+	if err != nil {
+		return err
+	}
+	s.Files[clusterdir.ClusterCA] = certificates.Encode([]*x509.Certificate{root.Certificate})
 	return nil
+}
+
+// SignWithCompanyCA has a new root CA signed by the CA in two files, whose key is not kept. It follows [Set.LimitNodes].
+func (s *Set) SignWithCompanyCA(certificatePath, keyPath string) (err error) {
+	s.Files[CrossFolder+"/chain.pem"], err = s.root.SignWithCompanyCA(s.nodes, certificatePath, keyPath)
+	return err
 }
 
 func commonName(cluster, purpose string) string { return fmt.Sprintf("%.48s %s", cluster, purpose) }
@@ -112,6 +131,11 @@ func (s *Set) addRoot(cluster string, root *pki.Pair) error {
 		if err != nil {
 			return err
 		}
+		ca, err := fresh.CA()
+		if err != nil {
+			return err
+		}
+		s.root = &ca
 		root = &fresh
 	}
 	s.Files[clusterdir.ClusterCA] = root.Certificate

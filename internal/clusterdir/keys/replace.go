@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -8,7 +9,6 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
@@ -49,24 +49,22 @@ func (p *planner) nextRootStep(v clusterdir.View) clusterdir.Step {
 		if err := e.addNextRoot(); err != nil {
 			return err
 		}
-		cas, err := text.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		return v.Session.SaveClusterCA(cas)
+		return acceptOwnCAs(e.dir, v)
 	})
 }
 
 func (p *planner) rootStep() clusterdir.Step {
 	admins := adminsOf(p.people)
 	title := "Change to the second root CA. CLIENTS THAT DO NOT TRUST IT WILL FAIL. Make a new directory key for " + listPeople(admins) + "."
-	return p.step(title, func(e *editor) error {
+	step := p.step(title, func(e *editor) error {
 		next, err := pki.OpenFile(e.dir.Path(nextRootKey))
 		if err != nil {
 			return err
 		}
 		return e.newGeneration(admins, &next)
 	})
+	step.Check = func(context.Context) error { return checkNextRootIsSigned(p.run.Dir) }
+	return step
 }
 
 func (p *planner) imageStep(v clusterdir.View) clusterdir.Step {

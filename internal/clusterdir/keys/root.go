@@ -1,13 +1,17 @@
 package keys
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/x509"
+	"errors"
 	"os"
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
@@ -44,6 +48,10 @@ func (e *editor) addNextRoot() error {
 	if err != nil {
 		return err
 	}
+	next, err = next.Constrained(present.Nodes)
+	if err != nil {
+		return err
+	}
 	abandoned, missing := pki.OpenFile(e.dir.Path(nextRootKey))
 	isAbandoned := func(c *x509.Certificate) bool { return missing == nil && abandoned.HasKeyOf(c) && !present.HasKeyOf(c) }
 	err = e.editBundle(clusterdir.ClusterCA, func(cas []*x509.Certificate) []*x509.Certificate {
@@ -53,6 +61,63 @@ func (e *editor) addNextRoot() error {
 		return err
 	}
 	return e.writeCA(nextRootKey, next)
+}
+
+// checkNextRootIsSigned keeps a change of the root CA from shutting out the clients that trust only the company's CA.
+func checkNextRootIsSigned(dir clusterdir.Directory) error {
+	present, err := pki.OpenRoot(dir.Path(clusterdir.KeysDir))
+	if err != nil {
+		return err
+	}
+	next, err := pki.OpenFile(dir.Path(nextRootKey))
+	if err != nil {
+		return err
+	}
+	cross := pki.ReadCross(dir.Path(clusterdir.KeysDir), next.Certificate)
+	if cross.Err != nil || len(cross.Chain) > 0 {
+		return cross.Err
+	}
+	if present.Cross.Err == nil && len(present.Cross.Chain) == 0 {
+		return nil
+	}
+	request := clusterdir.Quote("imagebuild", "certificate", "request", "--key", dir.Path(nextRootKey), "--output", "next-ca.csr")
+	return hints.With(errors.New("the company's CA has signed the present root CA, but not the second one"),
+		"run "+request+", and add the answer to "+dir.Path(CrossFolder)+"; or delete that folder")
+}
+
+// ConstrainRootAgain returns the step that lets the root CA of a cluster which has never started certify further names. The
+// key stays, and so does a company's certificate for it.
+func ConstrainRootAgain(dir clusterdir.Directory, v clusterdir.View) clusterdir.Step {
+	file := dir.Path(clusterdir.ClusterCA)
+	title := "Constrain the root CA to the nodes' present names. Whoever has got " + file + " already needs it again."
+	return clusterdir.Step{Title: title, Do: func(context.Context) error {
+		present, err := pki.OpenRoot(dir.Path(clusterdir.KeysDir))
+		if err != nil {
+			return err
+		}
+		root, err := present.Constrained(present.Nodes)
+		if err != nil {
+			return err
+		}
+		err = edit(dir, func(e *editor) error {
+			return e.editBundle(clusterdir.ClusterCA, func(cas []*x509.Certificate) []*x509.Certificate {
+				return slices.Insert(slices.DeleteFunc(cas, root.HasKeyOf), 0, root.Certificate)
+			})
+		})
+		if err != nil {
+			return err
+		}
+		return acceptOwnCAs(dir, v)
+	}}
+}
+
+// acceptOwnCAs spares the admin who has added a CA from confirming it.
+func acceptOwnCAs(dir clusterdir.Directory, v clusterdir.View) error {
+	cas, err := text.ReadFile(dir.Path(clusterdir.ClusterCA))
+	if err != nil || v.Session == nil {
+		return err
+	}
+	return v.Session.SaveClusterCA(cas)
 }
 
 // changeRoot makes a CA the root. The login CA keeps the old key, which the logins of an older backup require.

@@ -47,15 +47,10 @@ func fromQuestion() clusterdir.Question {
 		Usage: "join the existing cluster that \"imagebuild adopt\" has described in `DIR`, and start no new one"}
 }
 
+func adopts(s clusterdir.Settings) bool { return s.Adopted != nil }
+
 func adoptionQuestions() []clusterdir.Question {
-	adopts := func(s clusterdir.Settings) bool { return s.Adopted != nil }
 	return []clusterdir.Question{
-		{Flag: caFlag, Applies: adopts, Check: checkCertificates,
-			Usage:  "with --from: `FILE` with the CA of the existing servers",
-			Prompt: "File with the CA of the existing servers"},
-		{Flag: caKeyFlag, Applies: adopts, Optional: true,
-			Usage:  "with --from: `FILE` with that CA's key; without it, the nodes get a new CA, which all clients must trust",
-			Prompt: "File with that CA's key (none: the nodes get a new CA, which all clients must trust)"},
 		{Flag: credentialFlag, Applies: adopts, Optional: true, Repeated: true, Check: checkCredential,
 			Usage:  "with --from: a credential that node.hcl refers to, as `NAME=FILE`",
 			Prompt: "Credentials that node.hcl refers to, as NAME=FILE"},
@@ -139,7 +134,7 @@ func (d *draft) neededCredentials() []string {
 // importedRoot returns nil if the directory gets a root CA of its own.
 func (d *draft) importedRoot() (*pki.Pair, error) {
 	key := d.settings.Answer(caKeyFlag)
-	if key == "" {
+	if key == "" || d.adopted == nil {
 		return nil, nil
 	}
 	root, err := pki.ImportRoot(d.settings.Answer(caFlag), key)

@@ -177,6 +177,7 @@ func Flags(platforms []clusterdir.Platform) []Flag {
 	}
 	add([]clusterdir.Question{r.platformQuestion()})
 	add(r.commonQuestions(newPeopleReader(nil)))
+	add(caQuestions())
 	add(bake.Questions())
 	for _, p := range platforms {
 		add(p.Questions(), p.Name())

@@ -3,7 +3,6 @@ package scaffold
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -76,12 +75,14 @@ func (v *interview) run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	people := newPeopleReader(v.Identity)
-	questions := slices.Concat(v.commonQuestions(people), adoptionQuestions(), platform.Questions(), bake.Questions())
+	questions := slices.Concat(v.commonQuestions(people), caQuestions(), adoptionQuestions(), platform.Questions(), bake.Questions())
 	if from := d.settings.Answer(fromFlag); from != "" {
 		if err := d.readAdopted(from); err != nil {
 			return nil, fmt.Errorf("--%s: %w", fromFlag, err)
 		}
 		d.adjust(questions)
+	} else if len(v.Flags[caFlag])+len(v.Flags[caKeyFlag]) > 0 {
+		askForCompanyCA(questions)
 	}
 	_, err = v.settle(questions, d.settings, func(s clusterdir.Settings) error { return d.fill(s, platform, people) })
 	if err != nil {
@@ -117,7 +118,7 @@ func (d *draft) makeKeys() (*keys.Set, error) {
 		set.SetThreshold(d.settings.Holders.Threshold)
 		return set, nil
 	}
-	return set, errors.Join(d.trustOldCA(set), d.addCredentials(set))
+	return set, d.addCredentials(set)
 }
 
 // compose makes all files.
@@ -130,7 +131,7 @@ func (d *draft) compose(platform clusterdir.Platform) error {
 	if err != nil {
 		return err
 	}
-	if err := set.LimitNodes(d.platform.NodeNames); err != nil {
+	if err := d.completeRoot(set); err != nil {
 		return err
 	}
 	for name, content := range d.platform.Secrets {

@@ -88,15 +88,28 @@ func (r *raft) serveTokens(q request) (object, error) {
 	return r.serveEntry(q)
 }
 
-// issuer is an intermediate CA, in PEM.
+// issuer is a CA in the PKI engine, in PEM. Only an intermediate CA has a key.
 type issuer struct {
-	Certificate string // followed by its chain
+	Certificate string
 	Key         []byte
+	ManualChain []string `json:"manual_chain"`
 }
 
-func (r *raft) defaultIssuer() issuer {
-	id := fromJSON[struct{ Default string }](r.entries[issuersPath]).Default
-	return fromJSON[issuer](r.entries[pkiPath+"issuer/"+id])
+func (r *raft) issuer(id string) issuer { return fromJSON[issuer](r.entries[pkiPath+"issuer/"+id]) }
+
+func (r *raft) defaultIssuerID() string {
+	return fromJSON[struct{ Default string }](r.entries[issuersPath]).Default
+}
+
+func (r *raft) defaultIssuer() issuer { return r.issuer(r.defaultIssuerID()) }
+
+func (r *raft) defaultChain() []string {
+	own := r.defaultIssuer()
+	chain := []string{own.Certificate}
+	for _, id := range own.ManualChain[1:] {
+		chain = append(chain, r.issuer(id).Certificate)
+	}
+	return chain
 }
 
 func (r *raft) servePKI(t testing.TB, q request) (object, error) {
@@ -107,13 +120,17 @@ func (r *raft) servePKI(t testing.TB, q request) (object, error) {
 		return object{"data": object{"csr": signingRequest(key)}}, nil
 	case "intermediate/set-signed":
 		id := uuid()
-		r.entries[pkiPath+"issuer/"+id] = toJSON(issuer{q.text("certificate"), r.entries[nextKeyPath]})
-		return object{"data": object{"imported_issuers": []string{id}}}, nil
+		r.entries[pkiPath+"issuer/"+id] = toJSON(issuer{Certificate: q.text("certificate"), Key: r.entries[nextKeyPath]})
+		delete(r.entries, nextKeyPath)
+		return object{"data": object{"mapping": object{id: ""}}}, nil
 	case "issuer/default":
 		if r.defaultIssuer().Certificate == "" {
 			return nil, errors.New("no default issuer currently configured")
 		}
-		return object{"data": object{"certificate": r.defaultIssuer().Certificate}}, nil
+		if q.method == http.MethodGet {
+			return object{"data": object{"ca_chain": r.defaultChain()}}, nil
+		}
+		q.path = pkiPath + "issuer/" + r.defaultIssuerID()
 	}
 	return r.serveEntry(q)
 }

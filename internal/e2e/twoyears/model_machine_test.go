@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -56,7 +57,7 @@ type machine struct {
 
 func (m *model) newMachine(which vm.Machine, disk, seedImage []byte) *machine {
 	n := &machine{Machine: which, model: m, root: filepath.Join(m.dir, which.Label), ownKey: certtest.NewKey(m.t), tlsKey: certtest.NewKey(m.t),
-		image: operator.Image{Version: string(disk), RootHash: digest.Bytes(disk)}}
+		image: operator.Image{Version: string(disk), RootHash: digest.Bytes(disk), FeatureLevel: feature.Current}}
 	n.NodeID = which.Label
 	attached := must.Get(volume.Open(bytes.NewReader(seedImage)))
 	n.files = must.Get(attached.Files())
@@ -185,5 +186,5 @@ func (n *machine) renewIfDue() {
 	}
 	valid := certtest.Validity{From: time.Now().Add(-5 * time.Minute), Until: time.Now().Add(roles.NodeLifetime)}
 	renewed := certtest.LoadCA(n.model.t, []byte(ca.Certificate), ca.Key).Redate(n.certificate.Leaf, valid)
-	n.install(append(certtest.PEM(renewed), ca.Certificate...))
+	n.install(append(certtest.PEM(renewed), strings.Join(n.data.defaultChain(), "")...))
 }

@@ -43,6 +43,18 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireJoinBeforeRekey()
 		})
 	})
+	t.Run("the company signs the root CA", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.requireCompanyToBeTrusted()
+		})
+	})
+	t.Run("the root CA is constrained", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.requireConstraintsToHold()
+		})
+	})
 	t.Run("the oracle notices each loss", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)

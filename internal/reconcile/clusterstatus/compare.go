@@ -20,6 +20,7 @@ func (c *collector) compare(ctx context.Context) {
 	}
 	err := errors.Join(wrongKeys, c.compareDerived(), c.compareImage(), c.compareConfig(ctx), c.compareApplied(ctx))
 	c.compareMembers()
+	c.compareCross()
 	c.Directory.Complete = err == nil && len(c.view.Nodes) > 0 && !slices.ContainsFunc(c.view.Nodes, isUnreachable)
 	switch {
 	case err != nil:

@@ -1,11 +1,14 @@
 package clusterstatus
 
 import (
+	"crypto/x509"
 	"fmt"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/expiryreport"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -43,6 +46,10 @@ func (c *collector) ownExpiryDates() (entries []expiry.Entry) {
 			continue
 		}
 		entries = append(entries, e.Bundle(cas, nil)...)
+	}
+	if ca := derived.FactsOf(c.run).Cross(c.run.Dir).FirstToExpire(); ca != nil {
+		e := expiry.Entry{Name: keys.CrossFolder, Remedy: expiry.CrossRemedy}
+		entries = append(entries, e.Bundle([]*x509.Certificate{ca}, nil)...)
 	}
 	if _, role := c.run.Access.Person(); role == operator.Admin || c.view.Session == nil {
 		return entries

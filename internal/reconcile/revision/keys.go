@@ -18,7 +18,7 @@ import (
 const keysPlace = clusterdir.KeysDir
 
 var (
-	keyPatterns = []string{"keys/*.pub", "keys/*/*.pub", "keys/*.pem", "keys/*.crt", "keys/tpm-ca/*", "keys/threshold.txt"}
+	keyPatterns = []string{"keys/*.pub", "keys/*/*.pub", "keys/*.pem", "keys/*.crt", "keys/tpm-ca/*", "keys/company-ca/*", "keys/threshold.txt"}
 	// recipientFile matches the files of keys/ whose owners get a secret. The other keys only verify signatures, or reach the
 	// nodes through node.hcl.
 	recipientFile = regexp.MustCompile(`^(admins/|holders/|readers/|directory\.pub$|(.+-)?ca\.(pem|crt)$)`)
