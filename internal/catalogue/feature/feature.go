@@ -12,6 +12,7 @@ const (
 	KeyHolders  Level = 4 // nodes keep key shares for their holders
 	SecretStore Level = 4 // nodes move their credentials from the seed to the data partition
 	StoreCA     Level = 5 // an object store can have a private CA
+	CrossChain  Level = 5 // nodes keep renewing after a company's certificate in their chain has expired
 
 	ClientListener Level = 5 // a listener can have a certificate of the company's CA
 

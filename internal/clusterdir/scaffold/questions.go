@@ -196,6 +196,7 @@ func Flags(platforms []clusterdir.Platform) []Flag {
 	}
 	add([]clusterdir.Question{r.platformQuestion()})
 	add(r.commonQuestions(newPeopleReader(nil)))
+	add(caQuestions())
 	add(serviceQuestions())
 	add(bake.Questions())
 	for _, p := range platforms {

@@ -193,7 +193,7 @@ func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Ent
 			entries[0].WarningAt = l.chain[0].NotBefore
 		}
 	}
-	return entries
+	return append(entries, e.Cross(l.chain, l.clusterCAs)...)
 }
 
 // clientListenerEntries describes the certificate that the listener presents, wherever it comes from.
