@@ -125,13 +125,13 @@ func (d firstDay) admitTeam() {
 	must.NoError(d.t, os.WriteFile(filepath.Join(d.home, "bin/xdg-open"), []byte(browser), 0o755))
 	d.types(login + d.guide("vault policy write payments -") + d.guide("identity/group-alias"))
 	d.types(d.asPerson("payments"), "Success! You are now authenticated")
-	d.fails(d.asPerson("sales"), "Success! You are now authenticated", "permission denied")
+	d.fails(d.asPerson("sales"), "Success! You are now authenticated", "Code: 403")
 }
 
 func (d firstDay) admitApplication() {
 	d.types(login + d.guide("vault auth enable approle") + "cd client" + d.guide(">role-id"))
 	application := asClient + d.guide("auth/approle/login")
-	d.fails(application+"vault kv put secret/payments/database password=other", "example", "permission denied")
+	d.fails(application+"vault kv put secret/payments/database password=other", "example", "Code: 403")
 }
 
 func (d firstDay) requireLogins() {
