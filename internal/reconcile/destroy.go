@@ -136,6 +136,9 @@ func (d *destroyer) warn(sentence string) { d.warnings = append(d.warnings, sent
 
 // plan has the order of every teardown.
 func (d *destroyer) plan(ctx context.Context) (*plan, error) {
+	if err := d.checkNotRestored(); err != nil {
+		return nil, err
+	}
 	securing, err := d.secure(ctx)
 	if err != nil {
 		return nil, err
@@ -160,6 +163,18 @@ func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 		heading = fmt.Sprintf("This destroys the cluster %s at %s WITH ITS BACKUPS. Nothing can bring it back.\n", cluster.Name, cluster.Hostname)
 	}
 	return &plan{actions: all, changes: heading, warnings: slices.Concat(d.warnings, d.teardown.Warnings)}, nil
+}
+
+// checkNotRestored protects the backups of a cluster that was restored elsewhere, and that has the same name and id.
+func (d *destroyer) checkNotRestored() error {
+	isGoneHere := d.record.Teardown.Finished && len(d.teardown.Machines) == 0
+	newest := d.backups.Copy
+	hasLaterBackup := newest != nil && newest.Taken.After(d.record.Teardown.Time)
+	if !d.Options.DeleteBackups || d.Options.AllowOutdated || !isGoneHere || !hasLaterBackup {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s in %s is newer than the teardown, so the cluster seems to run elsewhere", newest.Archive, newest.Place),
+		"pull the directory; if you are sure that no cluster needs these backups, run "+d.RepeatWith("--allow-outdated"))
 }
 
 // bake gets the image for a platform whose installer erases the disks.

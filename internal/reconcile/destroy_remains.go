@@ -36,7 +36,14 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 		r.add(true, "Any machine of the member at %s, with the cluster's data.", host)
 	}
 	for _, place := range d.undeleted {
-		r.add(true, "Archives in %s that it retains, or that are not known to be this cluster's.", place)
+		r.add(true, "Archives in %s that could not be deleted, or that are not known to be this cluster's. "+
+			"Delete them there, or give a new cluster another prefix.", place)
+	}
+	if d.Options.DeleteBackups {
+		usersStores, _ := backups.UsersStores(ctx, d.Run) // The deletion has reported it.
+		for _, store := range usersStores {
+			r.add(true, "Earlier versions of the deleted objects in %s, if it keeps versions.", store.Name())
+		}
 	}
 	cluster := d.Provider.Cluster()
 	if _, inCloud := d.Provider.(stores.CloudProvider); !inCloud && !cluster.NeedsHolders {

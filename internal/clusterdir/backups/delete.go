@@ -25,7 +25,7 @@ func UsersStores(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, e
 }
 
 // Delete deletes the cluster's archives in [CopiesDir] and in [UsersStores]. It returns the places that still have archives
-// with the cluster's name, because they retain them or because those are another cluster's.
+// with the cluster's name, because they have refused the deletion or because those are another cluster's.
 func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error) {
 	record, err := r.Dir.Record()
 	if err != nil {
@@ -70,7 +70,8 @@ func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (is
 			continue
 		}
 		err := deleteArchive(ctx, place, a.Name, objects)
-		if errors.Is(err, objectstore.ErrRetained) {
+		isRefused := err != nil && ctx.Err() == nil && snapshot.IsStore(place.Name()) // The nodes' key need not allow deletions.
+		if isRefused {
 			isEmptied = false
 		} else if err != nil {
 			return false, err

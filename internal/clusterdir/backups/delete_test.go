@@ -3,6 +3,7 @@ package backups
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -27,6 +28,11 @@ func (s retainingStore) Remove(ctx context.Context, name string) error {
 	return s.File.Remove(ctx, name)
 }
 
+// appendOnlyStore is an object store whose key may not delete.
+type appendOnlyStore struct{ retainingStore }
+
+func (appendOnlyStore) Remove(context.Context, string) error { return errors.New("AccessDenied") }
+
 func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	store := retainingStore{snapshot.File{Directory: t.TempDir()}}
 	for i, cluster := range [][2]string{{"prod", "own"}, {"prod", "own"}, {"prod", "other"}, {"test", "third"}} {
@@ -49,6 +55,7 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 		}
 	}
 	expect(store, "", false, "11223344")
+	expect(appendOnlyStore{store}, "own", false, "11223344")
 	expect(store, "own", false, "223344")
 	expect(store.File, "", true, "44")
 }

@@ -35,22 +35,27 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 
 // abandonStep erases a machine without asking its cluster.
 func (p *driver) abandonStep(d platform.Destruction) clusterdir.Step {
-	isIdle := func(ctx context.Context) error {
-		hardware, err := p.rack(false)
-		if err != nil {
-			return err
-		}
-		all, err := hardware.Status(ctx, d.Name)
-		if err != nil {
-			return err
-		}
-		return checkIdle(all[0])
-	}
+	isIdle := p.checkStatus(d.Name, checkIdle)
 	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true})
 	step.Check = inSequence(isIdle, step.Check)
 	step.Do = inSequence(d.Release, isIdle, step.Do)
 	return step
+}
+
+// checkStatus returns a check that asks a machine's BMC and its node.
+func (p *driver) checkStatus(name string, check func(rack.Status) error, former ...inventory.Machine) func(context.Context) error {
+	return func(ctx context.Context) error {
+		hardware, err := p.rack(false, former...)
+		if err != nil {
+			return err
+		}
+		all, err := hardware.Status(ctx, name)
+		if err != nil {
+			return err
+		}
+		return check(all[0])
+	}
 }
 
 func (p *driver) forgetHardwareStep(d platform.Destruction) clusterdir.Step {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
@@ -24,22 +25,37 @@ func (s provider) PlanTeardown(_ context.Context, r *clusterdir.Run, v clusterdi
 	t := platform.Teardown{Left: p.leftovers}
 	for _, m := range slices.Concat(s.Written.Machines, p.former) {
 		mayLackRecord := record.ClusterID != "" && !rack.WasErased(s.Written, m.Name)
-		if !rack.HasSecrets(s.Written, m.Name) && !v.NodeAt(m.Address).Answers() && !mayLackRecord {
+		isKnownAsNode := rack.HasSecrets(s.Written, m.Name) || v.NodeAt(m.Address).Answers()
+		if !isKnownAsNode && !mayLackRecord {
 			continue
 		}
 		listed := platform.FromInventory(m, v)
 		listed.MayHaveData = true
 		t.Machines = append(t.Machines, listed)
-		t.Destroy = append(t.Destroy, p.teardownStep(m.Name))
+		t.Destroy = append(t.Destroy, p.teardownStep(m.Name, isKnownAsNode))
 	}
 	return t, nil
 }
 
-func (p *driver) teardownStep(name string) clusterdir.Step {
+func (p *driver) teardownStep(name string, isKnownAsNode bool) clusterdir.Step {
 	title := fmt.Sprintf("ERASE THE DISK of %s with its audit log, and switch it off.", name)
 	step := p.eraseStep(title, rack.Erasure{Name: name, Abandon: true, RisksShares: true}, p.former...)
 	step.Check = withHint(step.Check, fmt.Sprintf("if %s is gone for good, delete its block in %s, and %s", name, p.Written.Path, p.blockPath(name)))
+	if !isKnownAsNode {
+		isUnused := p.checkStatus(name, checkUnused, p.former...)
+		step.Check = inSequence(isUnused, step.Check)
+		step.Do = inSequence(isUnused, step.Do)
+	}
 	return step
+}
+
+// checkUnused protects a machine that has a block in the inventory, but may never have been installed.
+func checkUnused(s rack.Status) error {
+	if isOn := s.Power != "off" && s.Power != ""; isOn && s.Server == "" {
+		return hints.With(fmt.Errorf("%s is on, and nothing shows that it is a node of this cluster, so it may be in use", s.Name),
+			"if it has never been a node, delete its block; otherwise switch it off")
+	}
+	return nil
 }
 
 func (p *driver) leftovers(context.Context) ([]platform.Leftover, error) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -21,5 +22,20 @@ func TestTeardownSkipsOnlyMachinesThatAreKnownToBeErased(t *testing.T) {
 	teardown := must.Get(open(r.Dir).PlanTeardown(t.Context(), r, clusterdir.View{}))
 	if got := platform.Names(teardown.Machines); !slices.Equal(got, []string{"prod-2", "prod-3"}) || len(teardown.Destroy) != 2 {
 		t.Errorf("the teardown erases %q in %d steps", got, len(teardown.Destroy))
+	}
+}
+
+func TestTeardownDoesNotCutThePowerOfAMachineThatMayNeverHaveBeenANode(t *testing.T) {
+	for _, c := range []struct {
+		status    rack.Status
+		isRefused bool
+	}{
+		{rack.Status{Power: "on"}, true},
+		{rack.Status{Power: "off"}, false},
+		{rack.Status{Power: "on", Server: "standby"}, false},
+	} {
+		if err := checkUnused(c.status); (err != nil) != c.isRefused {
+			t.Errorf("%+v: %v", c.status, err)
+		}
 	}
 }
