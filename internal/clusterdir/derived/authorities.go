@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
@@ -21,12 +22,17 @@ func rootCertificate(dir clusterdir.Directory) *x509.Certificate {
 	return cas[0]
 }
 
-// certifiedNames returns what the CAs must permit. In a cloud, a node may get any address of the listed networks.
-func (f Facts) certifiedNames(dir clusterdir.Directory) []string {
+func (f Facts) statedNames() []string {
 	var names []string
 	for _, n := range f.NodeNames {
 		names = append(names, n.Name)
 	}
+	return names
+}
+
+// certifiedNames returns what the CAs must permit. In a cloud, a node may get any address of the listed networks.
+func (f Facts) certifiedNames(dir clusterdir.Directory) []string {
+	names := f.statedNames()
 	if len(f.Targets) > 0 {
 		return names
 	}
@@ -64,15 +70,30 @@ func NeedsWiderRoot(r *clusterdir.Run, record clusterdir.Record, v clusterdir.Vi
 	return f.checkRootConstraints(r.Dir) != nil && !slices.ContainsFunc(f.certifiedNames(r.Dir), isRefusedAnyway)
 }
 
+// rootDifferences says what follows if the root CA does not permit a name.
+func (f Facts) rootDifferences(r *clusterdir.Run, excluded error) Differences {
+	isOnlyListed := pki.CheckConstraints(rootCertificate(r.Dir), f.statedNames()) == nil
+	switch {
+	case isOnlyListed: // A cloud's nodes get the next root CA only by a change.
+		return Differences{{excluded, NeedsEdit}, {excluded, BlocksFirstStart}}
+	case r.Options.Restore != "":
+		problem, _ := hints.Split(excluded.Error())
+		excluded = hints.With(errors.New(problem), "restore with a name and addresses within these, and change the root CA afterwards")
+	}
+	return Differences{{excluded, BlocksChanges}}
+}
+
 func (f Facts) compareAuthorities(r *clusterdir.Run, record clusterdir.Record, v clusterdir.View) Differences {
 	var all Differences
 	if err := f.checkRootConstraints(r.Dir); err != nil && !NeedsWiderRoot(r, record, v) {
-		all = append(all, Difference{err, BlocksChanges})
+		all = append(all, f.rootDifferences(r, err)...)
 	}
 	cross := f.Cross(r.Dir)
 	switch {
 	case errors.Is(cross.Err, pki.ErrCrossExpired): // A date must not hold up a repair, an upgrade or a restore.
 		return append(all, Difference{cross.Err, NeedsEdit}, Difference{cross.Err, BlocksFirstStart})
+	case cross.Err != nil && r.Options.Restore != "": // Only clients need the chain.
+		return append(all, Difference{cross.Err, NeedsEdit})
 	case cross.Err != nil:
 		return append(all, Difference{cross.Err, BlocksChanges})
 	case len(cross.Chain) == 0:

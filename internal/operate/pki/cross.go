@@ -24,8 +24,8 @@ const CrossFolder = "company-ca"
 // Cross is what the nodes add to their chains, so that clients which trust only the company's root can verify them. Nodes,
 // logins and admins never trust the company's CA, and so do not depend on it.
 type Cross struct {
-	// Chain is the cross-certificate, followed by the company's intermediate CAs. It is empty without a [CrossFolder], and
-	// if there is an error.
+	// Chain is the cross-certificate, followed by the company's intermediate CAs. It is empty without a [CrossFolder]. With
+	// an error, only [Cross.OrInUse] sets it.
 	Chain []*x509.Certificate
 	// Err says why the folder cannot be used. The chains in use then stay as they are.
 	Err error
@@ -69,10 +69,19 @@ func newCross(folder string, delivered []*x509.Certificate, root *x509.Certifica
 
 func (c Cross) refuse(err error) Cross { return Cross{Err: fmt.Errorf("%s: %w", c.folder, err)} }
 
-// path returns the chain with the company's root.
+// OrInUse takes the company's part of a chain that is in use while the folder cannot be used, so that a signature which is
+// due for another reason does not cut the clients off.
+func (c Cross) OrInUse(chain []*x509.Certificate, root *x509.Certificate) Cross {
+	if c.Err != nil && !errors.Is(c.Err, ErrCrossExpired) {
+		_, c.Chain = certificates.CutCross(chain, []*x509.Certificate{root})
+	}
+	return c
+}
+
+// path returns the chain, with the company's root if that is known.
 func (c Cross) path() []*x509.Certificate {
-	if len(c.Chain) == 0 {
-		return nil
+	if c.company == nil {
+		return c.Chain
 	}
 	return append(c.Chain, c.company)
 }
@@ -83,7 +92,7 @@ func (c Cross) For(names []string) Cross {
 	for _, ca := range c.path() {
 		if name := firstExcluded(ca, names); name != "" {
 			return c.refuse(hints.With(fmt.Errorf("%s does not permit %.255q, because it is constrained to %s", describe(ca), name, describeConstraints(ca)),
-				"make sure that "+ScopeFile+" contains the name, and have a new request signed with its name constraints: "+crossGuide))
+				"add the name to "+ScopeFile+", and have a new request signed; or delete the folder, if no client depends on it: "+crossGuide))
 		}
 	}
 	return c

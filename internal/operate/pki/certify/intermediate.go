@@ -137,8 +137,13 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 	post := func(path string, in map[string]string, out any) error {
 		return api(ctx, http.MethodPost, engine+path, in, out)
 	}
+	inUse, err := readChain(ctx, api)
+	if err != nil {
+		return err
+	}
+	s = s.withCross(s.Root.Cross.OrInUse(inUse, s.Root.Certificate))
 	var generated struct{ Data struct{ CSR string } }
-	err := post("intermediate/generate/internal", map[string]string{"common_name": intermediateName, "key_type": "ec"}, &generated)
+	err = post("intermediate/generate/internal", map[string]string{"common_name": intermediateName, "key_type": "ec"}, &generated)
 	if err != nil {
 		return err
 	}

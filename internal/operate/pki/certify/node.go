@@ -94,6 +94,7 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 		r.Reason = s.whyChainIsDue(current, r.cross)
 		r.onlyForChain = r.Reason != ""
 	}
+	r.cross = r.cross.OrInUse(current, s.Root.Certificate).For(r.Names)
 	return r, nil
 }
 
