@@ -23,7 +23,8 @@ func isArmored(content []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(content), []byte(armor.Header))
 }
 
-func isEncrypted(content []byte) bool {
+// IsEncrypted reports whether age has written a file.
+func IsEncrypted(content []byte) bool {
 	return isArmored(content) || bytes.HasPrefix(content, []byte("age-encryption.org/"))
 }
 

@@ -31,7 +31,7 @@ func Read(path string) ([]byte, error) { return ReadUpTo(path, text.MaxFile) }
 // ReadUpTo is [Read] with another limit for the size of the file.
 func ReadUpTo(path string, limit int64) ([]byte, error) {
 	content, err := text.ReadFileUpTo(path, limit)
-	if err != nil || !isEncrypted(content) {
+	if err != nil || !IsEncrypted(content) {
 		return content, err
 	}
 	if !HasDirectoryKey(path) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -64,7 +65,8 @@ func (s *Inventory) CheckClientListener(v clusterdir.View) error {
 			now = time.Time{}
 		}
 		if err := validate.CheckClientListener(m.Config, values, now); err != nil {
-			return fmt.Errorf("%s: %w", s.path, err)
+			files := slices.Sorted(maps.Values(s.Written.ClientListenerFiles(&m)))
+			return fmt.Errorf("%s, with %s: %w", s.path, strings.Join(files, ", "), err)
 		}
 	}
 	return nil
@@ -75,12 +77,19 @@ func (s *Inventory) checkEncrypted(files map[string]string) error {
 	for name, path := range files {
 		relative, err := filepath.Rel(string(s.dir), path)
 		isInDirectory := err == nil && filepath.IsLocal(relative)
-		if credential.IsSecret(name) && isInDirectory && filepath.Ext(path) != keyfile.Suffix {
+		if !credential.IsSecret(name) || !isInDirectory {
+			continue
+		}
+		content, err := text.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		if !keyfile.IsEncrypted(content) {
 			recipient := s.dir.Path(clusterdir.KeysDir + "/" + keyfile.RecipientFile)
-			encrypted := s.dir.Path(clusterdir.KeysDir + "/" + filepath.Base(path) + keyfile.Suffix)
+			encrypted := s.dir.Path(clusterdir.KeysDir + "/" + strings.TrimSuffix(filepath.Base(path), keyfile.Suffix) + keyfile.Suffix)
 			return hints.With(fmt.Errorf("%s is a secret, and is not encrypted", path),
-				"run "+clusterdir.Quote("age", "-a", "-R", recipient, "-o", encrypted, path)+
-					", name the result in credentials, and delete the plain file")
+				"move it out of the directory, run "+clusterdir.Quote("age", "-a", "-R", recipient, "-o", encrypted, "FILE")+
+					" on it, and name the result in credentials")
 		}
 	}
 	return nil

@@ -16,11 +16,14 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// addClientListener follows the guide. The key's file is not really encrypted, which only its name could tell.
+// outsideKey need not be encrypted.
+const outsideKey = "../clients.key"
+
+// addClientListener follows the guide, except for the place of the key.
 func (s *site) addClientListener(root *certtest.CA) {
 	s.write("keys/clients-root.pem", string(root.PEM))
 	s.edit(`(?m)^credentials = \[`, `$0 "strongroom.listener.ca=keys/clients-root.pem",
-"strongroom.listener.crt=keys/clients.crt", "strongroom.listener.key=keys/clients.key.age",`)
+"strongroom.listener.crt=keys/clients.crt", "strongroom.listener.key=`+outsideKey+`",`)
 	s.edit(`(?m)^node \{`, `$0
 client_listener {
 names = ["vault.example.net"]
@@ -32,7 +35,7 @@ key   = "credential:strongroom.listener.key"
 
 func (s *site) writeClientsPair(cert, key []byte) {
 	s.write("keys/clients.crt", string(cert))
-	s.write("keys/clients.key.age", string(key))
+	s.write(outsideKey, string(key))
 }
 
 func TestNewCertificateForClientsOutdatesTheNodes(t *testing.T) {
@@ -89,9 +92,9 @@ func TestFilesThatClientsWouldRefuseAreRefused(t *testing.T) {
 	s.write("keys/clients-root.pem", string(cert))
 	expect(t, check(cert, certtest.KeyPEM(t, weak)), `has a weak key`)
 
-	s.write("keys/clients.key", string(key))
-	s.edit(`clients.key.age`, `clients.key`)
-	expect(t, s.open().CheckClientListener(view), `clients.key is a secret, and is not encrypted.*age -a -R`)
-	s.edit(`"strongroom.listener.key=keys/clients.key",`, ``)
+	s.write("keys/clients.key.age", string(key))
+	s.edit(`\.\./clients.key`, `keys/clients.key.age`)
+	expect(t, s.open().CheckClientListener(view), `clients.key.age is a secret, and is not encrypted.*age -a -R`)
+	s.edit(`"strongroom.listener.key=keys/clients.key.age",`, ``)
 	expect(t, s.open().CheckClientListener(view), `add "strongroom.listener.key=FILE" to credentials`)
 }

@@ -149,7 +149,7 @@ func onlyPrivateKey(b []byte) ([]byte, error) {
 		case !strings.HasSuffix(block.Type, "PRIVATE KEY"), key != nil: // the server uses the first key too
 		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
 			return nil, hints.With(errors.New("the key is encrypted with a passphrase"),
-				"decrypt it with openssl pkey; to protect it in transit, encrypt the credential (systemd-creds encrypt)")
+				"decrypt it with openssl pkey; to protect it in transit, encrypt the result with age in a cluster's directory, and elsewhere with systemd-creds encrypt")
 		default:
 			key = pem.EncodeToMemory(&block.Block)
 		}

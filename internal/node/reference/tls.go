@@ -139,7 +139,7 @@ func parseChain(b []byte) (leaf *x509.Certificate, chain []*x509.Certificate, er
 		return nil, nil, err
 	}
 	if certs[0].IsCA {
-		return nil, nil, hints.With(errors.New("the first certificate is a CA certificate"), "put the node's own certificate first")
+		return nil, nil, hints.With(errors.New("the first certificate is a CA certificate"), "put the server's own certificate first")
 	}
 	return certs[0], certs[1:], nil
 }
