@@ -41,7 +41,7 @@ func makeKeys() *keys.Set {
 		people = append(people, keys.Person{Name: name, Role: role, Key: publicKey(name)})
 	}
 	set := must.Get(keys.Make("prod", people, nil))
-	must.Do(set.LimitNodes([]string{prod.Hostname}))
+	must.Do(set.LimitNodes([]string{prod.Hostname, "192.0.2.0/24"}))
 	return set
 }
 

@@ -79,7 +79,7 @@ func (f Facts) compareAuthorities(r *clusterdir.Run, record clusterdir.Record, v
 		return all
 	}
 	for _, n := range v.Select(clusterdir.Node.Answers) {
-		if err := certify.CheckRelease(n.Name, n.Status); err != nil {
+		if err := certify.CheckRelease(n.Name, *n.Status); err != nil {
 			return append(all, Difference{err, NeedsEdit})
 		}
 	}

@@ -3,6 +3,7 @@ package keys
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -45,6 +46,9 @@ func (p *planner) rootTasks() []clusterdir.Task {
 	}
 	switch {
 	case p.hasNextRoot(dir, p.key):
+		if _, missing := os.Stat(dir.Path(CrossFolder)); missing == nil {
+			reason += " The company's CA must have signed " + dir.Path(nextRootKey) + " too: docs/guides/certificates.md#your-companys-ca."
+		}
 		return task(reason+" When ALL CLIENTS trust the CAs in "+dir.Path(clusterdir.ClusterCA)+", an admin must change to the new one.",
 			replaceCommand(dir, RootCA))
 	case p.trustsRetiredRoot(dir) && !p.signsWithRetiredRoot():

@@ -71,7 +71,6 @@ func (s *story) requireCompanyToBeTrusted() {
 	s.requireTrust(company.PEM, "", true)
 
 	s.machinesCome()
-	s.dismiss(s.people[1])
 	s.settle()
 	s.pass(320)
 	s.requireTrust(company.PEM, "", true)
@@ -91,7 +90,11 @@ func (s *story) requireCompanyToBeTrusted() {
 	s.onDuty.remove(companyFolder + "/wrong.pem")
 	s.requireTrust(company.PEM, "", true)
 
+	s.dismiss(s.people[1])
+	s.requireUp("", 0, "new CAs for logins")
+	s.requireTrust(company.PEM, "", true)
 	s.requireUp(" --replace-key next-ca", 0, "")
+	s.requireTask("must have signed")
 	s.requireUp(" --replace-key ca", failed, "but not the second one")
 	s.companySigns(company, "next-ca.key.age", 400)
 	s.requireUp(" --replace-key ca", 0, "")

@@ -43,6 +43,16 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireJoinBeforeRekey()
 		})
 	})
+	t.Run("the oracle notices each loss", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.settle()
+			s.requireOracleToNotice()
+		})
+	})
+	if !testsuite.Slow {
+		return
+	}
 	t.Run("the company signs the root CA", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
@@ -53,13 +63,6 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
 			s.requireConstraintsToHold()
-		})
-	})
-	t.Run("the oracle notices each loss", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.settle()
-			s.requireOracleToNotice()
 		})
 	})
 }

@@ -172,7 +172,6 @@ func TestFaultyAnswerIsRefusedWithItsRemedy(t *testing.T) {
 	}
 	inUTF8 := pkix.AttributeTypeAndValue{Type: asn1.ObjectIdentifier{2, 5, 4, 3}, Value: asn1.RawValue{Tag: asn1.TagUTF8String, Bytes: []byte("prod root CA")}}
 	unknown := []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 2, 3}, Critical: true, Value: asn1.NullBytes}}
-	inhibitAnyPolicy := []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 54}, Critical: true, Value: must.Get(asn1.Marshal(0))}}
 	for want, files := range map[string][][]byte{
 		"for another key":               changed(func(c *x509.Certificate) { c.PublicKey = certtest.NewKey(t).Public() }),
 		"with exactly its subject":      changed(rename(pkix.Name{CommonName: "prod root CA", Organization: []string{"Company"}})),
@@ -183,7 +182,6 @@ func TestFaultyAnswerIsRefusedWithItsRemedy(t *testing.T) {
 		"path length of at least 1":     changed(func(c *x509.Certificate) { c.MaxPathLen, c.MaxPathLenZero = 0, true }),
 		"path length of at least 2":     below(func(c *x509.Certificate) { c.MaxPathLen = 1 }),
 		"usage serverAuth, such as":     below(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageAny} }),
-		"critical extension 2.5.29.54":  below(func(c *x509.Certificate) { c.ExtraExtensions = inhibitAnyPolicy }),
 		"critical extension 1.2.3":      below(func(c *x509.Certificate) { c.ExtraExtensions = unknown }),
 		`not permit "vault.test"`:       below(func(c *x509.Certificate) { c.PermittedDNSDomains = []string{".vault.test"} }),
 		`not permit "127.0.0.1"`:        changed(func(c *x509.Certificate) { c.ExcludedIPRanges = ipNets(scopeOf("0.0.0.0/0").Networks...) }),

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -152,28 +151,12 @@ func checkPowers(ca *x509.Certificate, levels int) error {
 			remedy(fmt.Sprintf("a path length of at least %d", levels)))
 	case limitsUsages && !slices.Contains(ca.ExtKeyUsage, x509.ExtKeyUsageServerAuth): // OpenSSL does not accept anyExtendedKeyUsage for it.
 		return hints.With(fmt.Errorf("%s may certify no servers", describe(ca)), remedy("the extended key usage serverAuth"))
-	}
-	if unknown := unknownCriticalExtensions(ca); len(unknown) > 0 {
-		list := strings.Join(unknown, ", ")
-		return hints.With(fmt.Errorf("%s has the critical extension %s, which the server cannot process", describe(ca), list),
-			remedy("no critical extension "+list))
+	case len(ca.UnhandledCriticalExtensions) > 0:
+		id := ca.UnhandledCriticalExtensions[0].String()
+		return hints.With(fmt.Errorf("%s has the critical extension %s, which clients written in Go refuse", describe(ca), id),
+			remedy("no critical extension "+id))
 	}
 	return nil
-}
-
-// policyExtensions are policyMappings, policyConstraints and inhibitAnyPolicy. Package x509 knows them, but the verifier with
-// which Vault checks each renewal does not.
-var policyExtensions = []string{"2.5.29.33", "2.5.29.36", "2.5.29.54"}
-
-func unknownCriticalExtensions(ca *x509.Certificate) []string {
-	var unknown []string
-	for _, e := range ca.Extensions {
-		isServedPolicy := e.Critical && slices.Contains(policyExtensions, e.Id.String()) && !certificates.IsRoot(ca)
-		if isServedPolicy || slices.ContainsFunc(ca.UnhandledCriticalExtensions, e.Id.Equal) {
-			unknown = append(unknown, e.Id.String())
-		}
-	}
-	return unknown
 }
 
 func checkDates(c *x509.Certificate) error {
