@@ -76,5 +76,5 @@ func TestScanDownloadsAllFeedsOrNone(t *testing.T) {
 
 	sendsPage.Store(true)
 	expect(2, "is not a zip file", 4, "--download-feeds", dir)
-	expect(0, "Fixed by a new bake: 1", 4, releasedSBOMs, "--feed", dir)
+	expect(0, "Fixed by a new bake: 1", 4, releasedSBOMs, "--feed", dir, "--server-version", "2.0.1")
 }

@@ -76,7 +76,8 @@ func (kept Promises) broken(now Promises) []string {
 // had to be given need not be given any more, what was in some documents may be in all, and a flag may become repeatable.
 func keeps(was, is string) bool {
 	becameRepeatable := was == `string, default ""` && is == `stringArray, default ""`
-	return is == was || becameRepeatable || strings.HasPrefix(is, was+" [") || Required+is == was || is+mayBeMissing == was
+	becameOptional := !strings.Contains(was, "[") && strings.HasPrefix(was, "command ") && is == "command ["+strings.TrimPrefix(was, "command ")+"]"
+	return is == was || becameRepeatable || becameOptional || strings.HasPrefix(is, was+" [") || Required+is == was || is+mayBeMissing == was
 }
 
 // has reports whether something was promised about a name or below it.

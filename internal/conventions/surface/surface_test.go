@@ -16,6 +16,7 @@ func TestBroken(t *testing.T) {
 		"a new flag":              {Promises{"verify --fast": "bool"}, ""},
 		"a new command":           {Promises{"attest": "command", "attest --key": "required string"}, ""},
 		"one argument more":       {Promises{"verify": "command FILE [FILE]"}, ""},
+		"an optional argument":    {Promises{"verify": "command [FILE]"}, ""},
 		"no longer required":      {Promises{"verify --key": "string"}, ""},
 		"never missing":           {Promises{"report host": "string"}, ""},
 		"gone":                    {Promises{"verify --stage": ""}, `"verify --stage" is gone; it was: string, default "boot"`},

@@ -71,7 +71,6 @@ func (s *story) requireCompanyToBeTrusted() {
 	s.requireTrust(company.PEM, "", true)
 
 	s.machinesCome()
-	s.dismiss(s.people[1])
 	s.settle()
 	s.pass(320)
 	s.requireTrust(company.PEM, "", true)
@@ -88,10 +87,13 @@ func (s *story) requireCompanyToBeTrusted() {
 
 	s.onDuty.write(companyFolder+"/wrong.pem", "wrong")
 	s.requireUp("", failed, "wrong.pem")
-	s.onDuty.remove(companyFolder + "/wrong.pem")
+	s.dismiss(s.people[1]) // The nodes get new certificates in spite of the wrong file.
+	s.requireUp("", failed, "new CAs for logins")
 	s.requireTrust(company.PEM, "", true)
-
+	s.onDuty.remove(companyFolder + "/wrong.pem")
+	s.requireUp("", 0, "")
 	s.requireUp(" --replace-key next-ca", 0, "")
+	s.requireTask("must have signed")
 	s.requireUp(" --replace-key ca", failed, "but not the second one")
 	s.companySigns(company, "next-ca.key.age", 400)
 	s.requireUp(" --replace-key ca", 0, "")

@@ -1,0 +1,32 @@
+package reconcile
+
+import (
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+)
+
+func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
+	destroyed := time.Now()
+	for name, c := range map[string]struct {
+		options   clusterdir.Options
+		taken     time.Time
+		isRefused bool
+	}{
+		"the last backup":    {clusterdir.Options{DeleteBackups: true}, destroyed.Add(-time.Minute), false},
+		"a later backup":     {clusterdir.Options{DeleteBackups: true}, destroyed.Add(time.Hour), true},
+		"the admin is sure":  {clusterdir.Options{DeleteBackups: true, AllowOutdated: true}, destroyed.Add(time.Hour), false},
+		"nothing is deleted": {clusterdir.Options{}, destroyed.Add(time.Hour), false},
+	} {
+		d := destroyer{
+			up:      &up{Run: &clusterdir.Run{Dir: "prod", Options: c.options}},
+			record:  clusterdir.Record{Teardown: clusterdir.Teardown{Time: destroyed, Finished: true}},
+			backups: backups.Assessment{Copy: &backups.Copy{Taken: c.taken}},
+		}
+		if err := d.checkNotRestored(); (err != nil) != c.isRefused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
