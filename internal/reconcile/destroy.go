@@ -136,7 +136,7 @@ func (d *destroyer) warn(sentence string) { d.warnings = append(d.warnings, sent
 
 // plan has the order of every teardown.
 func (d *destroyer) plan(ctx context.Context) (*plan, error) {
-	if err := d.checkNotRestored(); err != nil {
+	if err := errors.Join(d.checkMachinesAreKnown(), d.checkNotRestored()); err != nil {
 		return nil, err
 	}
 	securing, err := d.secure(ctx)
@@ -163,6 +163,16 @@ func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 		heading = fmt.Sprintf("This destroys the cluster %s at %s WITH ITS BACKUPS. Nothing can bring it back.\n", cluster.Name, cluster.Hostname)
 	}
 	return &plan{actions: all, changes: heading, warnings: slices.Concat(d.warnings, d.teardown.Warnings)}, nil
+}
+
+// checkMachinesAreKnown does not take a copy's ignorance for a teardown. Only one copy has the machines of a lab.
+func (d *destroyer) checkMachinesAreKnown() error {
+	shouldExist := d.record.ClusterID != "" && !d.record.Teardown.HasBegun()
+	if !shouldExist || len(d.teardown.Destroy) > 0 || d.Options.AllowOutdated {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s records a cluster, but this copy knows none of its machines", d.Dir.Path(clusterdir.RecordFile)),
+		"pull the directory, and destroy a lab in the copy that has started it; if the machines are gone, run "+d.RepeatWith("--allow-outdated"))
 }
 
 // checkNotRestored protects the backups of a cluster that was restored elsewhere, and that has the same name and id.

@@ -1,11 +1,13 @@
 package reconcile
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
@@ -29,4 +31,13 @@ func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+func TestCopyWithoutMachinesDoesNotCallTheClusterDestroyed(t *testing.T) {
+	d := destroyer{up: &up{Run: &clusterdir.Run{Dir: "try"}}, record: clusterdir.Record{ClusterID: "id"}}
+	if _, err := d.plan(t.Context()); err == nil || !strings.Contains(err.Error(), "knows none of its machines") {
+		t.Errorf("got %v", err)
+	}
+	d.record.Teardown.Time = time.Now()
+	must.NoError(t, d.checkMachinesAreKnown())
 }
