@@ -35,7 +35,8 @@ func (c *collector) checkRecovery(ctx context.Context, proofs *shares.State) {
 	c.Recovery.Gaps = []backups.Gap{}
 	hasKeyFiles := c.checkKeyFiles(ctx) && c.checkKeyPairs(ctx)
 	c.checkBackups(ctx, proofs)
-	if c.State == Absent && c.Recovery.Backup == nil {
+	hasNoNodes := c.State == Absent || c.State == Destroyed
+	if hasNoNodes && c.Recovery.Backup == nil {
 		return
 	}
 	c.checkKeptImage(ctx)
