@@ -2,7 +2,6 @@ package resource
 
 import (
 	"fmt"
-	"time"
 )
 
 // OutboundFilter adds the rules for outbound connections by name and port to a [Firewall], and counts and logs the
@@ -16,8 +15,8 @@ type OutboundFilter struct {
 	RecordRefused bool `yaml:"record_refused" json:"record_refused,omitempty"`
 }
 
-// RefusedFor is how long a refused connection stays in its set. Rendered rulesets contain it, so it cannot change.
-const RefusedFor = time.Hour
+// RefusedSeconds is how long a refused connection stays in its set. Rendered rulesets contain it, so it cannot change.
+const RefusedSeconds = 3600
 
 // resolverMark is on the resolver's own queries. Setting it requires CAP_NET_ADMIN.
 const resolverMark = "meta mark 0x00005352"
@@ -44,10 +43,10 @@ func (f *OutboundFilter) sets() []declaredSet {
 			declaredSet{"time_servers" + v[0], v[1]})
 	}
 	if f.RecordRefused {
-		const record = "type uid . %s . inet_service\n\t\tsize 256\n\t\tflags dynamic,timeout\n\t\ttimeout %.0fs"
+		const record = "type uid . %s . inet_service\n\t\tsize 256\n\t\tflags dynamic,timeout\n\t\ttimeout %ds"
 		sets = append(sets,
-			declaredSet{"refused4", fmt.Sprintf(record, "ipv4_addr", RefusedFor.Seconds())},
-			declaredSet{"refused6", fmt.Sprintf(record, "ipv6_addr", RefusedFor.Seconds())})
+			declaredSet{"refused4", fmt.Sprintf(record, "ipv4_addr", RefusedSeconds)},
+			declaredSet{"refused6", fmt.Sprintf(record, "ipv6_addr", RefusedSeconds)})
 	}
 	return sets
 }

@@ -157,7 +157,7 @@ func TestSecretFileMayBeginWithATilde(t *testing.T) {
 
 func TestCallerWhoIsNoAdminIsWarned(t *testing.T) {
 	newUser(t)
-	result := must.Get(Init(t.Context(), request(onVM+"holder:a=KEY holder:b=KEY holder:c=KEY admin:a admin:d=KEY reader:ci=KEY")))
+	result := must.Get(Init(t.Context(), request(onVM+"log-receiver:192.0.2.8 holder:a=KEY holder:b=KEY holder:c=KEY admin:a admin:d=KEY reader:ci=KEY")))
 	if result.Holders.Threshold != 2 || !slices.Equal(result.Admins, []string{"a", "d"}) || !strings.HasPrefix(result.Warnings[0], "You cannot run up") {
 		t.Errorf("got %+v", result)
 	}

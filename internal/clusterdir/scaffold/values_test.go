@@ -171,7 +171,7 @@ func TestOneOfSeveralKeysIsChosenAndNamed(t *testing.T) {
 	put(t, "bob.keys", []byte(sshLine(newSSHKey())+want["bob"]+signsOnly))
 	put(t, "carol.keys", []byte(signsOnly+want["carol"]))
 
-	result, err := Init(t.Context(), request(onVM+"holder:erin=erin.keys holder:bob=bob.keys holder:carol=carol.keys"))
+	result, err := Init(t.Context(), request(onVM+"log-receiver:192.0.2.8 holder:erin=erin.keys holder:bob=bob.keys holder:carol=carol.keys"))
 	must.NoError(t, err)
 	for name, key := range want {
 		if got := string(must.Get(os.ReadFile("prod/keys/holders/" + name + ".pub"))); got != key {

@@ -19,6 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
+const refusedFor = resource.RefusedSeconds * time.Second
+
 // maxBlocked limits what a server that tries many destinations adds to the node's status.
 const maxBlocked = 32
 
@@ -75,7 +77,7 @@ func readRefused(uid string) ([]node.BlockedConnection, error) {
 		}
 		for _, e := range elements {
 			if owner, to := parseRefused(e.Key); fmt.Sprint(owner) == uid && to.IsValid() {
-				refused = append(refused, node.BlockedConnection{To: to, Last: time.Now().UTC().Add(e.Expires - resource.RefusedFor)})
+				refused = append(refused, node.BlockedConnection{To: to, Last: time.Now().UTC().Add(e.Expires - refusedFor)})
 			}
 		}
 	}

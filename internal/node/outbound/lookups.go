@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
-
-	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
 
 const (
@@ -45,7 +43,7 @@ func (l *lookups) note(q dns.Question, answer *dns.Msg) {
 	for _, a := range addresses {
 		l.last[lookup{a, name}] = time.Now()
 	}
-	for age := resource.RefusedFor + lookupLead; len(l.last) > maxLookups; age /= 2 {
+	for age := refusedFor + lookupLead; len(l.last) > maxLookups; age /= 2 {
 		since := time.Now().Add(-age)
 		maps.DeleteFunc(l.last, func(_ lookup, at time.Time) bool { return !at.After(since) })
 	}

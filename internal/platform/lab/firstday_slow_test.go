@@ -166,7 +166,7 @@ func (d firstDay) tearDown() {
 	before := d.types(archives)
 	d.fails("echo prod | imagebuild destroy try")
 	d.types(getSecret, "example")
-	d.types("echo try | imagebuild destroy try", "The cluster try is destroyed.", storeName)
+	d.types("echo try | imagebuild destroy try", "The cluster try is destroyed.", "The backups and the image in s3:backups/try/")
 	if d.types(archives) == before {
 		d.t.Error("the bucket has got no last backup")
 	}
