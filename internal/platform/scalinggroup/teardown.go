@@ -80,7 +80,7 @@ func (p *teardown) isUsersData(r resource) bool {
 }
 
 func (p *teardown) survivorsError(machines []Machine) error {
-	return hints.With(fmt.Errorf("Terraform's state does not let it destroy %s", list(machines)),
+	return hints.With(fmt.Errorf("the state does not let Terraform destroy %s", list(machines)),
 		"restore the backend block in "+RootFile+", or the previous version of the state; if a key or a bucket of yours depends on the group, end that")
 }
 
@@ -198,7 +198,7 @@ func (p *teardown) applyOnly(ctx context.Context, action string, targets resourc
 		isIdle := c.Mode != "managed" || slices.Equal(c.Change.Actions, []string{"no-op"})
 		isWanted := slices.Equal(c.Change.Actions, []string{action}) && targets.contains(resource{Module: c.Module, Type: c.Type, Name: c.Name})
 		if !isIdle && !isWanted {
-			return hints.With(fmt.Errorf("Terraform's plan would also %s %s, so it was not applied", strings.Join(c.Change.Actions, " and "), c.Address),
+			return hints.With(fmt.Errorf("the plan of Terraform would also %s %s, so it was not applied", strings.Join(c.Change.Actions, " and "), c.Address),
 				"undo the changes in "+RootFile+" that have not been applied")
 		}
 	}
