@@ -57,7 +57,7 @@ func TestTeardownKeepsWhatARestoreNeeds(t *testing.T) {
 
 	must.NoError(t, os.Rename(s.run.Dir.Path("terraform.tfstate"), s.run.Dir.Path("elsewhere")))
 	_, err := s.planTeardown()
-	expectError(t, err, "does not let it destroy a1, b1, c1")
+	expectError(t, err, "does not let Terraform destroy a1, b1, c1")
 	must.NoError(t, os.Rename(s.run.Dir.Path("elsewhere"), s.run.Dir.Path("terraform.tfstate")))
 
 	must.NoError(t, writeFile(s.run.Dir, "busy", nil))
