@@ -222,8 +222,11 @@ func testInterruptions(s *site, m *machine) {
 		// The same for the first intermediate CA.
 		s.server.Call(s.t, http.MethodDelete, "sys/mounts/"+node.ClusterPKIMount, nil, nil)
 		must.NoError(s.t, roles.EnableIssuer(s.t.Context(), s.asRoot()))
-		s.interrupt(requests)
-		s.wantSteps("Sign an intermediate CA")
+		if s.interrupt(requests) {
+			s.wantSteps("Sign an intermediate CA")
+		} else { // It takes one request less, because there is no chain to read.
+			s.wantSteps("")
+		}
 		s.wantRenewal(m)
 	}
 }
