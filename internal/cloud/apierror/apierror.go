@@ -32,15 +32,22 @@ func (r Response) Describe(denied, missing string) error {
 		}
 	}
 	hint := r.Hint
+	err := errors.New(text)
 	switch {
 	case hint != "":
 	case r.Denied, r.Status == http.StatusUnauthorized, r.Status == http.StatusForbidden:
 		hint = denied
+		err = denial{err}
 	case r.Status == http.StatusNotFound:
 		hint = missing
 	}
-	return hints.With(errors.New(text), hint)
+	return hints.With(err, hint)
 }
+
+type denial struct{ error }
+
+// IsDenied reports whether an API has refused a request for lack of a permission, so that a second attempt would fail too.
+func IsDenied(err error) bool { return errors.As(err, new(denial)) }
 
 // Unanswered describes an error without a response. It blames the node's firewall, unless the error has a better hint. It
 // returns nil for nil.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -50,10 +50,6 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 
 // deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.
 func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (isEmptied bool, _ error) {
-	objects, err := place.List(ctx)
-	if err != nil {
-		return false, err
-	}
 	listing := snapshot.List(ctx, place)
 	if listing.Error != "" {
 		return false, errors.New(listing.Error)
@@ -69,29 +65,32 @@ func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (is
 			isEmptied = false
 			continue
 		}
-		err := deleteArchive(ctx, place, a.Name, objects)
-		isRefused := err != nil && ctx.Err() == nil && snapshot.IsStore(place.Name()) // The nodes' key need not allow deletions.
-		if isRefused {
+		err := place.Remove(ctx, a.Name)
+		if isRefused(err) {
 			isEmptied = false
 		} else if err != nil {
 			return false, err
 		}
 	}
-	return isEmptied, nil
+	return isEmptied, deleteOrphans(ctx, place, name)
 }
 
-// deleteArchive begins with the archive itself, so that one which the store retains stays complete.
-func deleteArchive(ctx context.Context, place objectstore.Store, archive string, objects []objectstore.Object) error {
-	names := []string{archive}
-	for _, o := range objects {
-		if strings.HasPrefix(o.Name, archive+".") {
-			names = append(names, o.Name)
-		}
+// deleteOrphans deletes the manifests after their archives, so that an archive which the store retains stays complete.
+func deleteOrphans(ctx context.Context, place objectstore.Store, cluster string) error {
+	objects, err := place.List(ctx)
+	if err != nil {
+		return err
 	}
-	for _, name := range names {
-		if err := place.Remove(ctx, name); err != nil {
+	for _, orphan := range snapshot.Orphans(cluster, objects) {
+		err := place.Remove(ctx, orphan)
+		if err != nil && !isRefused(err) {
 			return err
 		}
 	}
 	return nil
+}
+
+// isRefused reports whether a deletion will fail again. The nodes' key need not allow deletions.
+func isRefused(err error) bool {
+	return apierror.IsDenied(err) || errors.Is(err, objectstore.ErrRetained)
 }

@@ -3,14 +3,15 @@ package backups
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -28,10 +29,15 @@ func (s retainingStore) Remove(ctx context.Context, name string) error {
 	return s.File.Remove(ctx, name)
 }
 
-// appendOnlyStore is an object store whose key may not delete.
-type appendOnlyStore struct{ retainingStore }
+// failingStore answers every deletion with an HTTP status.
+type failingStore struct {
+	retainingStore
+	status int
+}
 
-func (appendOnlyStore) Remove(context.Context, string) error { return errors.New("AccessDenied") }
+func (s failingStore) Remove(context.Context, string) error {
+	return apierror.Response{Status: s.status}.Describe("grant it", "create it")
+}
 
 func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	store := retainingStore{snapshot.File{Directory: t.TempDir()}}
@@ -55,7 +61,12 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 		}
 	}
 	expect(store, "", false, "11223344")
-	expect(appendOnlyStore{store}, "own", false, "11223344")
+	expect(failingStore{store, http.StatusForbidden}, "own", false, "11223344")
+	if _, err := deleteIn(t.Context(), failingStore{store, http.StatusServiceUnavailable}, "prod", "own"); err == nil {
+		t.Error("an outage of the store counts as a refusal")
+	}
+	interrupted := filepath.Join(store.Directory, "prod.20260105T000000Z.00000000.snap.age.json")
+	must.NoError(t, os.WriteFile(interrupted, []byte("{}"), 0o600))
 	expect(store, "own", false, "223344")
 	expect(store.File, "", true, "44")
 }
