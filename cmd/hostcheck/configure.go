@@ -11,9 +11,11 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
@@ -35,6 +37,7 @@ func configureCommand() *cobra.Command {
 		Long: `configure reads node.hcl, fetches the certificates and secrets that it refers to, and writes:
 
   - the server's configuration and TLS files, below /run/vault or /run/openbao
+  - the settings of the server's garbage collector, for this machine's memory
   - the address sets of the firewall
   - on the first boot, the node id
 
@@ -121,6 +124,7 @@ func configureOptions() (configure.Options, error) {
 		Credentials: os.Getenv("CREDENTIALS_DIRECTORY"),
 		Server:      product,
 		Baked:       baked,
+		Memory:      memoryToTuneFor(b, product, log),
 		Firewall:    configure.Nftables{},
 		Accept:      configure.AcceptAddresses,
 		Resolve:     addresstemplate.Resolver{Proc: "/proc"}.Resolve,
@@ -130,6 +134,20 @@ func configureOptions() (configure.Options, error) {
 		Random:      rand.Reader,
 		Log:         log,
 	}, nil
+}
+
+// memoryToTuneFor returns the machine's memory, or 0 if a site control has sized the server's.
+func memoryToTuneFor(b *baseline.Baseline, product server.Product, log *slog.Logger) uint64 {
+	var machine unix.Sysinfo_t
+	isSized, err := b.SizesMemoryOf(product.Unit)
+	if err := errors.Join(err, unix.Sysinfo(&machine)); err != nil {
+		log.Warn("cannot tune the server's garbage collector", "error", err)
+		return 0
+	}
+	if isSized {
+		return 0
+	}
+	return machine.Totalram * uint64(machine.Unit)
 }
 
 func configureNode(ctx context.Context, o configure.Options) error {

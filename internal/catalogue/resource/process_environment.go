@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
+	"github.com/strongroom/strongroom/internal/vault/collector"
 )
 
 // Complete implements control.Completer. It adds the variables that the baseline's files give the unit to OnlyEnvironment, and leaves one of the
@@ -51,8 +52,9 @@ func statedVariables(planned host.Host, name string) (names []string, all bool) 
 	return names, !slices.ContainsFunc(unit.Assignments("Service", "EnvironmentFile"), func(s unitfile.Setting) bool {
 		file := strings.TrimPrefix(s.Value, "-")
 		_, err := planned.Stat(file)
-		// The proxy's file is written at boot. The control lists its variables, so it must not lift the list.
-		return s.Value != "" && err != nil && file != proxy.ServerEnvironment
+		// The control lists the variables of these files, so they must not lift the list.
+		isWrittenAtBoot := file == proxy.ServerEnvironment || file == collector.EnvironmentFile
+		return s.Value != "" && err != nil && !isWrittenAtBoot
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -58,14 +57,17 @@ join {
 
 const agentToken = "the-token-of-the-agents"
 
-// hardened is a cluster of three nodes, of which the first is active.
-type hardened struct {
-	nodes []*world.Node
-	root  *servertest.Client
+// cluster has three machines, of which the first is active.
+type cluster struct {
+	name    string
+	nodes   []*world.Node
+	root    *servertest.Client
+	devices []node.AuditDevice
 }
 
-func (r *room) startHardened() hardened {
-	var c hardened
+// startHardened starts three nodes. fit chooses the disk of each.
+func (r *room) startHardened(fit func(*world.Node)) *cluster {
+	c := &cluster{name: "nodes", devices: render.AuditDevices(servertest.Product(), nil)}
 	image := r.NewImage(r.hostcheck, servertest.Program(r.t))
 	for i := range 3 {
 		address := fmt.Sprint(world.Subnet, 11+i)
@@ -73,88 +75,113 @@ func (r *room) startHardened() hardened {
 		certificate, key := r.ca.Issue(certtest.Today(), address)
 		n.Provide(map[string][]byte{node.CredentialConfig: []byte(nodeConfig), node.CredentialCert: certificate,
 			node.CredentialKey: key, node.CredentialCA: r.ca.PEM, node.CredentialToken: []byte(agentToken)})
-		n.ShrinkLogPartitions()
+		fit(n)
 		n.Start()
 		c.nodes = append(c.nodes, n)
 	}
-	c.root = r.initialize(world.Subnet+"11", render.AuditDevices(servertest.Product(), nil))
-	policy := must.Get(os.ReadFile("../../cluster/bootstrap/policies/strongroom-agent.hcl"))
-	c.root.Write(r.t, "sys/policies/acl/agent", object{"policy": string(policy)}, nil)
-	c.root.Write(r.t, "auth/token/create", object{"id": agentToken, "policies": []string{"agent"}, "period": "24h"}, nil)
+	c.root = r.initialize(world.Subnet + "11")
+	r.configure(c)
 	r.awaitVoters(c.root)
 	return c
 }
 
-const plainConfig = `api_addr      = "https://%[1]s:8200"
+// serverConfig takes the server's address, the leader's, the directory of the data, and that of the certificates.
+const serverConfig = `api_addr      = "https://%[1]s:8200"
 cluster_addr  = "https://%[1]s:8201"
 disable_mlock = true
 storage "raft" {
-  path = "%[2]s"
+  path = "%[3]s"
   retry_join {
-    leader_api_addr     = "https://10.99.0.21:8200"
-    leader_ca_cert_file = "%[2]s/ca.crt"
+    leader_api_addr     = "https://%[2]s:8200"
+    leader_ca_cert_file = "%[4]s/ca.crt"
   }
 }
 listener "tcp" {
-  address       = "%[1]s:8200"
-  tls_cert_file = "%[2]s/tls.crt"
-  tls_key_file  = "%[2]s/tls.key"
+  address           = "%[1]s:8200"
+  tls_cert_file     = "%[4]s/tls.crt"
+  tls_key_file      = "%[4]s/tls.key"
+  http_read_timeout = "10m"
 }
-` + world.SealStanza
+`
 
-// plainAudit is the audit log of the plain cluster. Its second device writes a copy.
-const plainAudit = world.Directory + "/audit.log"
+// startDefault starts what a team gets from the hardening guide, with the metrics and the audit devices of a node.
+func (r *room) startDefault() *cluster {
+	const metrics = "telemetry {\n  prometheus_retention_time = \"24h\"\n  disable_hostname = true\n}\n"
+	return r.startStock(&cluster{name: "a default install", devices: render.AuditDevices(servertest.Product(), nil)}, 21, metrics)
+}
 
-// startPlain starts three servers without systemd, firewall and agent. It returns a client of the active one.
-func (r *room) startPlain() *servertest.Client {
-	devices := []node.AuditDevice{
-		{Type: "file", Options: map[string]string{"file_path": plainAudit}},
-		{Type: "file", Name: "copy", Options: map[string]string{"file_path": plainAudit + ".copy"}},
-	}
+// startPlain starts servers with two audit files and no metrics.
+func (r *room) startPlain() *cluster {
+	file := servertest.Product().Audit + "/audit.log"
+	return r.startStock(&cluster{name: "plain servers", devices: []node.AuditDevice{
+		{Type: "file", Options: map[string]string{"file_path": file}},
+		{Type: "file", Name: "copy", Options: map[string]string{"file_path": file + ".copy"}},
+	}}, 31, "")
+}
+
+// startStock gives the servers the same containers and disks as the nodes, so that the kernel treats them alike.
+func (r *room) startStock(c *cluster, first int, settings string) *cluster {
+	leader := fmt.Sprint(world.Subnet, first)
 	for i := range 3 {
-		name := fmt.Sprint("plain-", i+1)
-		address := fmt.Sprint(world.Subnet, 21+i)
-		directory := filepath.Join(world.Directory, name)
-		must.NoError(r.t, os.Mkdir(directory, 0o700))
-		certificate, key := r.ca.Issue(certtest.Today(), address)
-		config := fmt.Sprintf(plainConfig, address, directory) + declarationOf(devices)
-		for file, content := range map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": r.ca.PEM, "server.hcl": []byte(config)} {
-			must.NoError(r.t, os.WriteFile(filepath.Join(directory, file), content, 0o600))
+		address := fmt.Sprint(world.Subnet, first+i)
+		config := fmt.Sprintf(serverConfig, address, leader, servertest.Product().Data, world.StockDirectory)
+		image := r.NewStockImage(servertest.Program(r.t), config+settings+declarationOf(c.devices))
+		for file, content := range r.certificates(address) {
+			image.Add(world.StockDirectory+"/"+file, content, 0o644)
 		}
-		r.Plug(name, address)
-		servertest.Launch(r.t, r.Command(name, servertest.CommandLine(servertest.Program(r.t), directory+"/server.hcl")...))
+		n := r.NewNode(fmt.Sprint("stock-", first+i), address, image, 0)
+		n.UseDisk()
+		n.Start()
+		c.nodes = append(c.nodes, n)
 	}
-	root := r.initialize(world.Subnet+"21", devices)
-	r.awaitVoters(root)
-	return root
+	c.root = r.initialize(leader)
+	r.configure(c)
+	r.awaitVoters(c.root)
+	return c
+}
+
+func (r *room) certificates(address string) map[string][]byte {
+	certificate, key := r.ca.Issue(certtest.Today(), address)
+	return map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": r.ca.PEM}
 }
 
 // declaresAudit reports whether the server takes its audit devices from its configuration, instead of its API.
 func declaresAudit() bool { return render.DeclaredAudit(servertest.Product(), nil) != nil }
 
-func declarationOf(files []node.AuditDevice) string {
+func declarationOf(devices []node.AuditDevice) string {
 	if !declaresAudit() {
 		return ""
 	}
 	var text strings.Builder
-	for _, d := range files {
-		fmt.Fprintf(&text, "audit \"file\" %q {\n  options { file_path = %q }\n}\n", d.Path(), d.Options["file_path"])
+	for _, d := range devices {
+		fmt.Fprintf(&text, "audit %q %q {\n  options {\n", d.Type, d.Path())
+		for name, value := range d.Options {
+			fmt.Fprintf(&text, "    %s = %q\n", name, value)
+		}
+		text.WriteString("  }\n}\n")
 	}
 	return text.String()
 }
 
-func (r *room) initialize(address string, devices []node.AuditDevice) *servertest.Client {
+func (r *room) initialize(address string) *servertest.Client {
 	root := servertest.NewClient("https://"+address+":8200", r.ca.PEM)
 	root.Initialize(r.t)
 	root.AwaitServing(r.t)
 	root.Write(r.t, "sys/storage/raft/autopilot/configuration", object{"server_stabilization_time": "1s"}, nil)
-	if declaresAudit() {
-		return root
-	}
-	for _, d := range devices {
-		root.Write(r.t, "sys/audit/"+d.Path(), object{"type": d.Type, "options": d.Options}, nil)
-	}
 	return root
+}
+
+// configure enables the audit devices, and creates the token of the agents.
+func (r *room) configure(c *cluster) {
+	policy := must.Get(os.ReadFile("../../cluster/bootstrap/policies/strongroom-agent.hcl"))
+	c.root.Write(r.t, "sys/policies/acl/agent", object{"policy": string(policy)}, nil)
+	c.root.Write(r.t, "auth/token/create", object{"id": agentToken, "policies": []string{"agent"}, "period": "24h"}, nil)
+	if declaresAudit() {
+		return
+	}
+	for _, d := range c.devices {
+		c.root.Write(r.t, "sys/audit/"+d.Path(), object{"type": d.Type, "options": d.Options}, nil)
+	}
 }
 
 func (r *room) awaitVoters(root *servertest.Client) {

@@ -6,91 +6,82 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
-	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 const (
-	rounds      = 5
-	roundLength = 4 * time.Second
-	pause       = 500 * time.Millisecond // in which a cluster finishes the work of its round
-	costGoal    = 1.05
+	goalBesideDefault = 0.9
+	goalBesidePlain   = 1.05
+	latencyGoal       = 1.05
 )
 
-// BenchmarkHardening gives the same load in turns to three nodes and to three plain servers. All of them keep their files
-// in memory, so no disk hides a difference.
+// BenchmarkHardening gives the same load in turns to three nodes, to a default install and to plain servers.
 func BenchmarkHardening(b *testing.B) {
 	r := newRoom(b)
 	if r == nil {
 		return
 	}
-	nodes := r.startHardened()
-	plain := r.startPlain()
-	// No token expires, which would take the processors from the other cluster.
-	ours := loadtest.Prepare(b, nodes.root, time.Hour).Each()
-	theirs := loadtest.Prepare(b, plain, time.Hour).Each()
+	var sides []*side
+	for _, c := range r.startAll() {
+		// No token expires, which would take the processors from the other clusters.
+		sides = append(sides, c.side(loadtest.Prepare(b, c.root, time.Hour)))
+	}
+	compareClusters(b, "", sides)
+}
 
-	for i, request := range ours {
-		var own, peer series
-		active := startProfile(nodes.nodes[0])
-		standby := startProfile(nodes.nodes[1])
-		must.NoError(b, os.Truncate(plainAudit, 0))
-		for range rounds {
-			own.add(loadtest.Run(b, nodes.root.URL, roundLength, request))
-			time.Sleep(pause)
-			peer.add(loadtest.Run(b, plain.URL, roundLength, theirs[i]))
-			time.Sleep(pause)
+// startAll returns the nodes, the default install and the plain servers.
+func (r *room) startAll() []*cluster {
+	return []*cluster{r.startHardened((*world.Node).UseDisk), r.startDefault(), r.startPlain()}
+}
+
+func (c *cluster) side(work loadtest.Workload) *side {
+	return newSide(c.name, c.root, work, c.nodes[0].ProcessorTimes)
+}
+
+func compareClusters(b *testing.B, condition string, sides []*side) {
+	nodes, standard, plain := sides[0], sides[1], sides[2]
+	rows := func(request string) []benchtest.Row {
+		of := fmt.Sprint(" a ", request, condition)
+		return []benchtest.Row{
+			nodes.compare(standard, request, "processor time for"+of, processorTime, goalBesideDefault),
+			nodes.compare(plain, request, "processor time for"+of, processorTime, goalBesidePlain),
+			nodes.compare(standard, request, "time at full load for"+of, pace, 0),
+			nodes.compare(plain, request, "time at full load for"+of, pace, goalBesidePlain),
+			nodes.compare(standard, request, "99th percentile of"+of, percentile99, latencyGoal),
+			nodes.compare(plain, request, "99th percentile of"+of, percentile99, latencyGoal),
 		}
-		if nodes.root.Health(b, "") != http.StatusOK || plain.Health(b, "") != http.StatusOK {
-			b.Fatal("another node has become active, so requests were forwarded")
+	}
+	race(b, sides, requestNames, rows)
+	for _, s := range sides {
+		if s.server.Health(b, "") != http.StatusOK {
+			b.Fatalf("%s: another machine has become active, so requests were forwarded", s.name)
 		}
-		benchtest.Report(b, benchtest.Row{
-			What: fmt.Sprintf("a %s on three nodes, %d a second", request.Name, own.rate()), Took: benchtest.Median(own.pace),
-			Peer: fmt.Sprintf("plain servers, %d a second", peer.rate()), PeerTook: benchtest.Median(peer.pace), Goal: costGoal})
-		benchtest.Report(b, benchtest.Row{What: "the 99th percentile of a " + request.Name, Took: benchtest.Median(own.p99),
-			Peer: "plain servers", PeerTook: benchtest.Median(peer.p99), Goal: costGoal})
-		active.report(b, "the active node for a "+request.Name, own.requests)
-		standby.report(b, "a standby for a "+request.Name, own.requests)
-		b.Logf("a %s adds %d bytes to the audit file", request.Name, must.Get(os.Stat(plainAudit)).Size()/int64(peer.requests))
+		for _, request := range requestNames {
+			b.Logf("%s, a %s: %s", s.name, request, profile(s.rounds[request]))
+		}
 	}
 }
 
-// series collects the rounds of one cluster.
-type series struct {
-	requests  int
-	pace, p99 []time.Duration
-}
-
-func (s *series) add(r loadtest.Result) {
-	s.requests += r.Requests
-	s.pace = append(s.pace, r.Took/time.Duration(r.Requests))
-	s.p99 = append(s.p99, r.P99)
-}
-
-func (s *series) rate() int { return int(time.Second / benchtest.Median(s.pace)) }
-
-// profile divides the processor time of a node among its units.
-type profile struct {
-	node   *world.Node
-	before map[string]time.Duration
-}
-
-func startProfile(n *world.Node) profile { return profile{n, n.ProcessorTimes()} }
-
-func (p profile) report(b *testing.B, what string, requests int) {
-	now := p.node.ProcessorTimes()
-	each := func(unit string) time.Duration { return (now[unit] - p.before[unit]) / time.Duration(requests) }
-	benchtest.Report(b, benchtest.Row{What: "processor time of " + what, Took: each(world.WholeNode)})
-	for _, unit := range slices.Sorted(maps.Keys(now)) {
-		if unit != world.WholeNode && each(unit) >= time.Microsecond {
-			b.Logf("%6d µs %s", each(unit).Microseconds(), unit)
+// profile divides the processor time for a request among the units.
+func profile(rounds []round) (text string) {
+	total := map[string]time.Duration{}
+	var requests time.Duration
+	for _, r := range rounds {
+		requests += time.Duration(len(r.latencies))
+		for unit, used := range r.used {
+			total[unit] += used
 		}
 	}
+	for _, unit := range slices.Sorted(maps.Keys(total)) {
+		if each := total[unit] / requests; each >= 5*time.Microsecond {
+			text += fmt.Sprintf("%s %d µs; ", unit, each.Microseconds())
+		}
+	}
+	return text
 }

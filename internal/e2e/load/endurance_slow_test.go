@@ -21,7 +21,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -30,31 +29,13 @@ import (
 
 func TestFullLoadLosesNoAuditEntryAndFillsNoPartition(t *testing.T) {
 	if r := newRoom(t); r != nil {
-		c := r.startHardened()
+		c := r.startHardened((*world.Node).ShrinkLogPartitions)
 		r.leaveLargeFiles(c.nodes[0].Path(servertest.Product().Audit))
 		r.endure(c, 90*time.Second)
 	}
 }
 
-// BenchmarkEndurance sends the same load for ten minutes. It also reports whether the agent has kept its interval.
-func BenchmarkEndurance(b *testing.B) {
-	r := newRoom(b)
-	if r == nil {
-		return
-	}
-	w := r.endure(r.startHardened(), 10*time.Minute)
-	benchtest.Report(b, benchtest.Row{What: "ten minutes of full load: the longest time between two checks", Took: w.longestGap,
-		Peer: "the agent's interval", PeerTook: agent.DefaultInterval, Goal: 1.1})
-	for _, p := range w.partitions {
-		benchtest.Report(b, benchtest.Row{What: "ten minutes of full load: the most in " + p.path, Bytes: p.mostUsed,
-			Peer: "the partition", PeerBytes: p.size, Goal: alertLevel})
-	}
-	b.Logf("the full journal keeps the entries of %d requests", w.auditEntries()/2)
-}
-
 const (
-	// alertLevel is the share of a partition above which StrongroomAuditPartitionFull fires.
-	alertLevel = 0.9
 	// stall is how long journald stands still now and then, as it does while it waits for a slow disk.
 	stall = time.Second
 	// checkSampling is how often the time of the last check is read. Of two checks within that time, only the second is
@@ -63,11 +44,11 @@ const (
 )
 
 // endure sends eight reads for each write and login to nodes with the smallest partitions.
-func (r *room) endure(c hardened, length time.Duration) *watch {
+func (r *room) endure(c *cluster, length time.Duration) {
 	work := loadtest.Prepare(r.t, c.root, 10*time.Second)
 	mix := append(slices.Repeat([]loadtest.Request{work.Read}, 8), work.Write, work.Login)
 	server := servertest.Product()
-	w := &watch{hardened: c, cursor: filepath.Join(r.t.TempDir(), "cursor"),
+	w := &watch{cluster: c, cursor: filepath.Join(r.t.TempDir(), "cursor"),
 		partitions: []*partition{{path: server.Audit}, {path: "/var"}, {path: server.Data}}}
 	w.countEntries()
 	before := w.entries
@@ -95,7 +76,7 @@ func (r *room) endure(c hardened, length time.Duration) *watch {
 			r.t.Errorf("%s was full", p.path)
 		}
 	}
-	return w
+	r.t.Logf("the full journal keeps the entries of %d requests", w.auditEntries()/2)
 }
 
 // leaveLargeFiles fills three quarters of an audit partition with what three late rotations leave.
@@ -108,7 +89,7 @@ func (r *room) leaveLargeFiles(directory string) {
 
 // watch observes the active node. Each of its activities has its own fields.
 type watch struct {
-	hardened
+	*cluster
 	cursor     string // a file with the position in the journal
 	entries    int
 	partitions []*partition

@@ -5,19 +5,26 @@ package load
 import (
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-// BenchmarkIdleNode shows what the units of a standby use while no client sends a request. Unlike BenchmarkIdle, its agent
-// has a systemd and a server to examine.
+// BenchmarkIdleNode shows what the agents use while no client sends a request.
 func BenchmarkIdleNode(b *testing.B) {
 	r := newRoom(b)
 	if r == nil {
 		return
 	}
-	const seconds = 60
-	nodes := r.startHardened().nodes
+	const length = time.Minute
+	nodes := r.startHardened((*world.Node).UseDisk).nodes
 	time.Sleep(20 * time.Second) // The agents finish their joins.
-	standby := startProfile(nodes[1])
-	time.Sleep(seconds * time.Second)
-	standby.report(b, "an idle standby in a second", seconds)
+	before := []map[string]time.Duration{nodes[0].ProcessorTimes(), nodes[1].ProcessorTimes()}
+	time.Sleep(length)
+	for i, role := range []string{"the active node", "a standby"} {
+		used := since(before[i], nodes[i].ProcessorTimes())
+		benchtest.Report(b, benchtest.Row{What: "processor time of the idle agent of " + role, Took: used["hostcheck.service"],
+			Peer: "a hundredth of a core", PeerTook: length / 100, Goal: 0.5})
+		b.Log(used)
+	}
 }

@@ -25,7 +25,8 @@ type Row struct {
 	PeerTook time.Duration
 	// Bytes and PeerBytes replace the durations in a row that compares sizes.
 	Bytes, PeerBytes int64
-	Goal             float64 // the highest ratio that meets it; 0: none
+	Goal             float64   // the highest ratio that meets it; 0: none
+	Interval         *Interval // see [Compare]
 }
 
 func (r Row) String() string {
@@ -36,12 +37,20 @@ func (r Row) String() string {
 	if r.PeerBytes > 0 {
 		own, peer, ratio = megabytes(r.Bytes), megabytes(r.PeerBytes), float64(r.Bytes)/float64(r.PeerBytes)
 	}
-	if r.Goal > 0 {
-		if goal = fmt.Sprintf("%g: met", r.Goal); ratio > r.Goal {
-			goal = fmt.Sprintf("%g: **missed**", r.Goal)
-		}
+	switch {
+	case r.Goal == 0:
+	case r.IsUndecided():
+		goal = fmt.Sprintf("%g: undecided", r.Goal)
+	case ratio > r.Goal:
+		goal = fmt.Sprintf("%g: **missed**", r.Goal)
+	default:
+		goal = fmt.Sprintf("%g: met", r.Goal)
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %.2f | %s |", r.What, own, r.Peer, peer, ratio, goal)
+	figure := fmt.Sprintf("%.2f", ratio)
+	if r.Interval != nil {
+		figure += fmt.Sprintf(" (%.2f to %.2f)", r.Interval.Low, r.Interval.High)
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |", r.What, own, r.Peer, peer, figure, goal)
 }
 
 func megabytes(n int64) string { return fmt.Sprintf("%.2f MB", float64(n)/1e6) }

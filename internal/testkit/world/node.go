@@ -33,6 +33,7 @@ type Node struct {
 	name      string
 	image     *Image
 	directory string
+	onDisk    bool // see [Node.UseDisk]
 	console   proctest.Log
 	dataMiB   atomic.Int64 // from the next boot on
 	badImages sync.Map     // see [Node.CloseGate]
@@ -102,7 +103,9 @@ func (n *Node) Start() {
 
 // boot runs the machine until it reboots or loses its power.
 func (n *Node) boot(power context.Context) (restarts bool) {
-	n.w.Shell(`mount -o remount,size=$1m $2`, fmt.Sprint(n.dataMiB.Load()), n.Path(servertest.Product().Data))
+	if !n.onDisk {
+		n.w.Shell(`mount -o remount,size=$1m $2`, fmt.Sprint(n.dataMiB.Load()), n.Path(servertest.Product().Data))
+	}
 	root := n.load()
 	defer func() { must.Do(syscall.Unmount(root.Directory, syscall.MNT_DETACH)) }()
 	network := must.Get(os.Open(networkOf(n.name)))

@@ -47,3 +47,11 @@ func (n *Node) Freeze(service string, length time.Duration) {
 func (n *Node) ShrinkLogPartitions() {
 	n.w.Shell(`mount -o remount,size=220m $1 && mount -o remount,size=220m $2`, n.Path("/var"), n.Path(servertest.Product().Audit))
 }
+
+// UseDisk moves the empty partitions of a new machine from memory to the disk of the test's temporary files.
+func (n *Node) UseDisk() {
+	n.onDisk = true
+	defer n.w.t.Cleanup(n.Kill) // before its files are removed
+	n.w.Shell(`cd $1 && umount --recursive var && chmod 755 $2 && mount --bind $2 var && mkdir -p var/efi .$3 .$4 &&
+		mount --bind .$3 .$3 && mount --bind .$4 .$4`, n.directory, n.w.t.TempDir(), servertest.Product().Data, servertest.Product().Audit)
+}
