@@ -52,12 +52,18 @@ func (w *World) NewNode(name, address string, image *Image, dataMiB int) *Node {
 	n.format(dataMiB)
 	w.t.Cleanup(func() {
 		n.Kill()
-		if console := n.console.String(); w.t.Failed() && console != "" {
-			w.t.Logf("the console of %s ends with:\n%s", name, console[max(0, len(console)-2000):])
-			w.t.Logf("the journal of %s ends with:\n%s", name, n.Journal("--lines=120"))
+		if !n.onDisk {
+			n.showFailure()
 		}
 	})
 	return n
+}
+
+func (n *Node) showFailure() {
+	if console := n.console.String(); n.w.t.Failed() && console != "" {
+		n.w.t.Logf("the console of %s ends with:\n%s", n.name, console[max(0, len(console)-2000):])
+		n.w.t.Logf("the journal of %s ends with:\n%s", n.name, n.Journal("--lines=120"))
+	}
 }
 
 func (n *Node) format(dataMiB int) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -35,7 +36,7 @@ func (w *World) NewStockImage(server, config string) *Image {
 	i.programs = []string{i.root.programLayer(w.t, server, product.Binary)}
 	for _, f := range i.root.overlay.Fragments() {
 		isMask := f.Target == "/dev/null" // Without them, units fail that a container cannot run.
-		if f.Mode.IsDir() || isMask {
+		if f.Mode.IsDir() || isMask || f.Path == baseline.Path { // The engine reads the baseline.
 			must.NoError(w.t, i.overlay.Add("stock", f))
 		}
 	}

@@ -51,7 +51,13 @@ func (n *Node) ShrinkLogPartitions() {
 // UseDisk moves the empty partitions of a new machine from memory to the disk of the test's temporary files.
 func (n *Node) UseDisk() {
 	n.onDisk = true
-	defer n.w.t.Cleanup(n.Kill) // before its files are removed
-	n.w.Shell(`cd $1 && umount --recursive var && chmod 755 $2 && mount --bind $2 var && mkdir -p var/efi .$3 .$4 &&
-		mount --bind .$3 .$3 && mount --bind .$4 .$4`, n.directory, n.w.t.TempDir(), servertest.Product().Data, servertest.Product().Audit)
+	disk := n.w.t.TempDir()
+	n.w.Shell(`cd $1 && umount --recursive var && mkdir -m 755 $2/var $2/data $2/audit && mount --bind $2/var var &&
+		mkdir -p var/efi .$3 .$4 && mount --bind $2/data .$3 && mount --bind $2/audit .$4`,
+		n.directory, disk, servertest.Product().Data, servertest.Product().Audit)
+	n.w.t.Cleanup(func() {
+		n.Kill()
+		n.showFailure()
+		n.w.Shell(`umount --recursive --lazy $1/var`, n.directory)
+	})
 }
