@@ -133,6 +133,7 @@ func runAgent(ctx context.Context) error {
 		ServerAddr:    serverAddr,
 		Interval:      agent.DefaultInterval,
 		ServerMetrics: serverAPI.Metrics,
+		Leases:        serverAPI.Leases,
 		Attest: func(ctx context.Context, nonce attest.Hex, report []byte) ([]byte, error) {
 			return attest.Request(ctx, attest.Socket, nonce, report)
 		},

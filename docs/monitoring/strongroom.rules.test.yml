@@ -452,6 +452,26 @@ tests:
               summary: "The data partition of n1 will be full within four days"
               description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/guides/disks.md."
 
+  # n1 warns for ten minutes. n2 has seen no mount create leases, and n3 does not warn.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_leases_warning{instance="n1", limit="memory", mount="auth/approle/"}', values: '1x10 stale'}
+      - {series: 'hostcheck_leases_warning{instance="n2", limit="disk"}', values: '1x10 stale'}
+      - {series: 'hostcheck_leases{instance="n3"}', values: '100000x20'}
+    alert_rule_test:
+      - alertname: StrongroomLeasesGrowing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, limit: memory, mount: auth/approle/}
+            exp_annotations:
+              summary: "Leases are filling the memory of n1, and the mount auth/approle/ adds the most"
+              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: imagebuild help leases."
+          - exp_labels: {severity: warning, instance: n2, limit: disk}
+            exp_annotations:
+              summary: "Leases are filling the disk of n2"
+              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: imagebuild help leases."
+      - {alertname: StrongroomLeasesGrowing, eval_time: 15m}
+
   # n1 has a byte less than twice its database, and n2 has twice. n3 shares its file system with much else, and its database is small.
   - interval: 1m
     input_series:

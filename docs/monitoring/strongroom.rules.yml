@@ -231,6 +231,13 @@ groups:
         annotations:
           summary: "The data partition of {{ $labels.instance }} will be full within four days"
           description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/guides/disks.md."
+      - alert: StrongroomLeasesGrowing
+        # The active node decides, so that this alert and imagebuild status agree. Without "for", another mount does not interrupt it.
+        expr: hostcheck_leases_warning == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "Leases are filling the {{ $labels.limit }} of {{ $labels.instance }}{{ with $labels.mount }}, and the mount {{ . }} adds the most{{ end }}"
+          description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: imagebuild help leases."
       - alert: StrongroomRestoreNeedsRoom
         # The server stores the uploaded snapshot and builds a new database from it before it deletes the old database. Only the node
         # that took a backup knows its size; the size of the database also works for clusters without backups.

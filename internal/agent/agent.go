@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // Defaults of Options.
@@ -80,6 +81,8 @@ type Options struct {
 	Reveal func(state func() (initialised, known bool)) (bool, error)
 	// ServerMetrics returns the server's own metrics; nil: not available.
 	ServerMetrics func(context.Context) (io.ReadCloser, error)
+	// Leases returns the last sample of the active server's leases; nil: their growth is not checked.
+	Leases func(context.Context) (leases.Sample, error)
 	// BootTimes tells how long this boot took until a unit had started; nil: not exported.
 	BootTimes func(ctx context.Context, unit string) (boottime.Boot, error)
 	// Withdraw calls stop if the cluster can lose this node; nil: cluster.Joiner.Withdraw, which asks the other members.
@@ -160,6 +163,7 @@ func Run(ctx context.Context, o Options) error {
 	a.listen(working)
 	a.tasks.Go(func() { a.watchRelease(working, probe) })
 	a.tasks.Go(func() { a.watchRoles(working) })
+	a.tasks.Go(func() { a.watchLeases(working) })
 	a.tasks.Go(func() { a.watchToken(working) })
 	a.tasks.Go(func() { a.revealServer(working, probe) })
 	err = a.loop(working, served)

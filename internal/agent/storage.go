@@ -31,11 +31,10 @@ func newStorage(product server.Product, log *slog.Logger) *storage {
 func (s *storage) read() telemetry.Storage {
 	found := telemetry.Storage{Filesystems: map[string]telemetry.Filesystem{}}
 	for partition, directory := range map[string]string{"data": s.server.Data, "audit": s.server.Audit, "var": "/var"} {
-		var info unix.Statfs_t
-		err := unix.Statfs(directory, &info)
+		filesystem, err := readFilesystem(directory)
 		s.note(partition, directory, err)
 		if err == nil {
-			found.Filesystems[partition] = telemetry.Filesystem{Size: info.Blocks * uint64(info.Frsize), Available: info.Bavail * uint64(info.Frsize)}
+			found.Filesystems[partition] = filesystem
 		}
 	}
 	// The file is missing until the server has started for the first time.
@@ -43,6 +42,15 @@ func (s *storage) read() telemetry.Storage {
 		found.Database = uint64(info.Size())
 	}
 	return found
+}
+
+func readFilesystem(directory string) (telemetry.Filesystem, error) {
+	var info unix.Statfs_t
+	if err := unix.Statfs(directory, &info); err != nil {
+		return telemetry.Filesystem{}, err
+	}
+	block := uint64(info.Frsize)
+	return telemetry.Filesystem{Size: info.Blocks * block, Available: info.Bavail * block}, nil
 }
 
 // note logs an error once, and again only after it has changed.

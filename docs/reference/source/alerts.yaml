@@ -59,6 +59,8 @@ disks:
   StrongroomDataPartitionFillingUp: >-
     More than a quarter of the data partition is used, and the trend of the last 6 hours predicts that it will be full
     within 4 days.
+  StrongroomLeasesGrowing: >-
+    Leases take 80% of their room in memory or on disk, or will fill it within 4 days. The alert names the mount.
   StrongroomRestoreNeedsRoom: >-
     The free space on the data partition is less than twice the database or less than four times the newest backup.
   StrongroomAuditPartitionFull: Less than 10% of the audit partition is free.

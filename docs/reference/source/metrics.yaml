@@ -48,6 +48,10 @@ disks:
     `partition` is `data`, `audit` or `var`.
   hostcheck_filesystem_avail_bytes: It counts what is available to an unprivileged process.
   hostcheck_database_size_bytes: The file is `vault.db`. The metric is absent until the server has started.
+  hostcheck_leases:
+  hostcheck_leases_capacity:
+  hostcheck_leases_warning: >-
+    `limit` is `memory` or `disk`. `mount` adds the most leases.
 
 membership:
   hostcheck_join_state: See the [states](../concepts/membership.md#states).

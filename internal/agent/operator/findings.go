@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // Used returns the used space in percent.
@@ -76,6 +77,9 @@ func (s NodeStatus) Findings(now time.Time) []string {
 			add("the %s partition is %d%% full", d.Name, d.Used())
 		}
 	}
+	if s.Leases != nil && s.Leases.Warning {
+		out = append(out, leasesFinding(*s.Leases))
+	}
 	if now.Sub(s.Time).Abs() > ClockTolerance {
 		add("the node's clock shows %s", s.Time.UTC().Format(time.RFC3339))
 	}
@@ -86,6 +90,15 @@ func (s NodeStatus) Findings(now time.Time) []string {
 		add("a part of the status is missing: %s", p)
 	}
 	return out
+}
+
+func leasesFinding(l leases.Status) string {
+	problem := fmt.Sprintf("leases are filling the %s (%d of about %d that fit)", l.Limit, l.Count, l.Capacity)
+	if l.Mount == "" {
+		return problem + ": find their mount, shorten its TTLs and revoke unused leases, see `imagebuild help leases`"
+	}
+	const remedy = "make its clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases"
+	return fmt.Sprintf("%s, and the mount %q adds the most: %s, see `imagebuild help leases`", problem, l.Mount, remedy)
 }
 
 // timeToSynchronise is far more than chrony needs after a boot.

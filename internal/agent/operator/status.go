@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // NodeStatus is the result of the operation [Status]. A part that could not be read is absent, and Problems says why.
@@ -58,6 +59,8 @@ type NodeStatus struct {
 	Backups *BackupStatus `json:"backups,omitempty"`
 	// Blocked are the server's connections that the firewall has refused lately. Nodes of earlier releases report none.
 	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
+	// Leases is nil except on the active node, and on nodes of earlier releases.
+	Leases *leases.Status `json:"leases,omitempty"`
 
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`

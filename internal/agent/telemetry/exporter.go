@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // Build identifies the running hostcheck.
@@ -35,6 +36,7 @@ type Exporter struct {
 	boot      atomic.Pointer[boottime.Boot]
 	roots     atomic.Pointer[RootTokens]
 	roles     atomic.Pointer[Roles]
+	leases    atomic.Pointer[leases.Status]
 	shipping  atomic.Pointer[Shipping]
 	storage   atomic.Pointer[func() Storage]
 	duration  prometheus.Histogram
@@ -135,7 +137,7 @@ func (e *Exporter) Describe(ch chan<- *prometheus.Desc) {
 		ch <- d
 	}
 	ch <- outboundRefused
-	for _, d := range slices.Concat(joinDescs, snapshotDescs, logDescs, storageDescs, roleDescs) {
+	for _, d := range slices.Concat(joinDescs, snapshotDescs, logDescs, storageDescs, roleDescs, leaseDescs) {
 		ch <- d
 	}
 }
@@ -178,6 +180,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 	if r := e.roles.Load(); r != nil {
 		r.collect(ch)
 	}
+	e.collectLeases(ch)
 	e.readStorage().collect(ch)
 	for name, t := range e.expiry.all() {
 		gauge(tlsExpiry, seconds(t), name)

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // everything is an exporter that has something for each of its metrics.
@@ -33,6 +34,7 @@ func everything() *telemetry.Exporter {
 	e.SetRootTokens(&telemetry.RootTokens{Watched: time.Now(), Last: time.Now()})
 	e.SetShipping(&telemetry.Shipping{Newest: time.Now(), Shipped: time.Now()})
 	e.SetStorage(everyDisk)
+	e.SetLeases(&leases.Status{Count: 9, Capacity: 10, Limit: leases.Memory, Warning: true, Mount: "auth/approle/"})
 	e.SetExpiring(someDates)
 	e.ExportShares(someShares)
 	e.ExportTear(func() (raftdata.Tear, error) { return raftdata.Tear{}, nil })

@@ -29,6 +29,7 @@ type API struct {
 
 	answers answers
 	search  rootSearch
+	leases  leaseReading
 }
 
 // Token is a secret that is revealed only where it is sent.

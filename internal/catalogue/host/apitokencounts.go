@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/vault"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 // tokenCounts is what the metrics of the active node say about tokens. The server keeps showing a figure that it no
@@ -22,7 +23,9 @@ type tokenCounts struct {
 }
 
 // tokenCounts reads the counts. They are unknown if the token may not read metrics, or the server keeps none for Prometheus.
+// It also keeps the sample for [API.Leases].
 func (a *API) tokenCounts(ctx context.Context) (tokenCounts, error) {
+	a.leases.noteRequest(a.now())
 	page, err := a.Metrics(ctx)
 	switch status := vault.StatusCode(err); {
 	case status == http.StatusBadRequest, status == http.StatusForbidden:
@@ -31,12 +34,20 @@ func (a *API) tokenCounts(ctx context.Context) (tokenCounts, error) {
 		return tokenCounts{}, err
 	}
 	defer page.Close()
-	return parseTokenCounts(page)
+	created := leases.Counters{}
+	counts, err := parseTokenCounts(page, created)
+	if err != nil {
+		return tokenCounts{}, err
+	}
+	if counts.leases >= 0 {
+		a.leases.record(a.now(), counts.leases, created)
+	}
+	return counts, nil
 }
 
 // parseTokenCounts reads Prometheus' text format line by line, since a page can have megabytes. Names are matched by
-// their end, because metrics_prefix replaces their beginning.
-func parseTokenCounts(page io.Reader) (tokenCounts, error) {
+// their end, because metrics_prefix replaces their beginning. It adds the counters of leases to created.
+func parseTokenCounts(page io.Reader, created leases.Counters) (tokenCounts, error) {
 	counts, gauge := tokenCounts{leases: -1}, false
 	lines := bufio.NewScanner(page)
 	for lines.Scan() {
@@ -48,6 +59,7 @@ func parseTokenCounts(page io.Reader) (tokenCounts, error) {
 		if end < 0 || line[0] == '#' {
 			continue
 		}
+		created.Add(line)
 		value, err := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64)
 		if err != nil || !(value >= 0 && value < 1<<30) {
 			continue

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
+	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
 const (
@@ -49,6 +50,7 @@ type answer struct {
 	Backups *operator.BackupStatus   `json:"backups"`
 	Clock   *timekeeper.State        `json:"clock"`
 	Blocked []node.BlockedConnection `json:"blocked"`
+	Leases  *leases.Status           `json:"leases"`
 	Problem string                   `json:"problem"` // why a part is missing
 }
 
@@ -107,6 +109,7 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 		a.Clock = &reading.State
 	}
 	a.Blocked = in.readBlocked(ctx)
+	a.Leases = in.Exporter.Leases()
 	if d := in.Exporter.Report(); d != nil {
 		a.Verdict = summarize(d, d.Verdict, d.Blocking())
 	}
@@ -196,6 +199,7 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 	s.Backups = a.Backups
 	s.Clock = a.Clock
 	s.Blocked = a.Blocked
+	s.Leases = a.Leases
 	if a.Problem != "" {
 		return errors.New(a.Problem)
 	}
