@@ -36,7 +36,7 @@ func (a *Agent) watchLeases(ctx context.Context) {
 		return
 	}
 	w := leaseWatch{sample: a.Leases, machine: func() (leases.Machine, error) { return readMachine(a.Server.Data) }}
-	for wait.Sleep(ctx, leasesInterval) == nil {
+	for range wait.Every(leasesInterval).Attempts(ctx) {
 		if err := w.look(ctx, time.Now()); err != nil {
 			a.Log.DebugContext(ctx, "cannot check the growth of leases", "error", err)
 		}
