@@ -204,10 +204,12 @@ fuzz: ## a million executions of every parser's fuzz target, one after the other
 
 BENCH   ?= .
 FIGURES := $(CURDIR)/.build/figures.md
-MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v
-# Packages with benchmarks; those that take minutes run once.
+# All have the same tags, so that no package is compiled twice. go test builds first, and then runs one package at a time,
+# without a time limit.
+MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
+# Packages with benchmarks. Those that take long run once, in this order.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/platform/lab ./internal/node/slotwriter
+ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/image ./internal/image/inspect ./internal/platform/lab
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern
@@ -220,12 +222,12 @@ bench-pattern:
 		exit 64
 
 .PHONY: bench
-bench: bench-pattern deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)
+bench: bench-pattern deps plugin ## measure nodes under load, checks, a bake, snapshots and parsers, in under an hour (BENCH=Hardening for some)
 	@tools/build goss
 	@mkdir -p .build && rm -f '$(FIGURES).new' '$(FIGURES).failed'
 	@# A failed benchmark neither stops the others nor hides the table.
-	$(MEASURE) -tags bake -benchtime 3x $(filter-out $(ONCE),$(MEASURED)) || touch '$(FIGURES).failed'
-	$(MEASURE) -tags boot,slow -benchtime 1x $(ONCE) || touch '$(FIGURES).failed'
+	$(MEASURE) -benchtime 1x $(ONCE) || touch '$(FIGURES).failed'
+	$(MEASURE) -benchtime 3x $(filter-out $(ONCE),$(MEASURED)) || touch '$(FIGURES).failed'
 	@printf '\nmachine: %s, %s processors, %s\n\n' "$$(awk -F': ' '/model name/ { print $$2; exit }' /proc/cpuinfo)" "$$(nproc)" \
 		"$$(awk '/MemTotal/ { printf "%.0f GiB of memory", $$2 / 1048576 }' /proc/meminfo)"
 	@# A run without figures leaves the last table alone.

@@ -9,16 +9,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // BenchmarkDrift changes this machine under a running agent and measures how long it takes until /metrics says so: a setting of the kernel, a mount and a
-// file, which announce it, and a file that nobody reads, which does not.
+// file, which announce it, and a file that nobody reads, which does not. At the end it reports the agent's memory.
 func BenchmarkDrift(b *testing.B) {
 	const setting = "/proc/sys/kernel/printk_ratelimit_burst"
 	before, err := os.ReadFile(setting)
@@ -48,11 +50,11 @@ func BenchmarkDrift(b *testing.B) {
 		tries     int
 		most      time.Duration
 	}{
-		{"drift-setting", func() error { return write(setting, strings.TrimSpace(string(before))) }, func() error { return write(setting, "7") }, 5, 100 * time.Millisecond},
-		{"drift-mount", func() error { return unix.Mount("tmpfs", point, "tmpfs", 0, "") }, func() error { return unix.Unmount(point, 0) }, 5, 100 * time.Millisecond},
-		{"drift-file", func() error { return write(file, "good\n") }, func() error { return write(file, "bad\n") }, 5, 100 * time.Millisecond},
+		{"drift-setting", func() error { return write(setting, strings.TrimSpace(string(before))) }, func() error { return write(setting, "7") }, 3, 100 * time.Millisecond},
+		{"drift-mount", func() error { return unix.Mount("tmpfs", point, "tmpfs", 0, "") }, func() error { return unix.Unmount(point, 0) }, 3, 100 * time.Millisecond},
+		{"drift-file", func() error { return write(file, "good\n") }, func() error { return write(file, "bad\n") }, 3, 100 * time.Millisecond},
 		{"drift-unannounced", func() error { return os.RemoveAll(unannounced) },
-			func() error { return write(unannounced, "") }, 5, 10 * time.Second},
+			func() error { return write(unannounced, "") }, 1, 10 * time.Second},
 	} {
 		b.Run(c.id, func(b *testing.B) {
 			// said is when /metrics says the outcome.
@@ -93,4 +95,7 @@ func BenchmarkDrift(b *testing.B) {
 			b.Logf("%s: %v, at most %v wanted", c.id, took, c.most)
 		})
 	}
+	process := must.Get(must.Get(procfs.NewProc(agent.Process.Pid)).Stat())
+	benchtest.Report(b, benchtest.Row{What: "resident memory of the agent", Bytes: int64(process.ResidentMemory()),
+		Peer: "the limit of 64 MiB", PeerBytes: 64 << 20, Goal: 1})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
-// Beyond 5,000 tokens the load does not depend on their number. BenchmarkAuditLog has 100,000.
+// Beyond 5,000 tokens the load does not depend on their number.
 func TestAgentsOfALargeClusterCauseLittleAuditLog(t *testing.T) {
 	c := newAuditedCluster(t, 5, 5500)
 	outcomes := c.run(time.Hour)

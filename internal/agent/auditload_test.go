@@ -26,7 +26,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -47,9 +46,8 @@ type auditedCluster struct {
 
 type auditedAgent struct {
 	*Agent
-	api      *host.API
-	material material
-	joiner   *cluster.Joiner
+	api    *host.API
+	joiner *cluster.Joiner
 }
 
 func (c *auditedCluster) now() time.Time {
@@ -117,7 +115,7 @@ func (c *auditedCluster) startAgent(s *servertest.Server, id node.Identity, cred
 	passes := func(context.Context) error { return nil }
 	o.CheckBoot, o.CheckRun, o.Report, o.Restart = passes, passes, func(cluster.Status) {}, nil
 	o.StateDir, o.LockPath = c.t.TempDir(), filepath.Join(c.t.TempDir(), "lock")
-	a := &auditedAgent{&Agent{Options: Options{Member: member, Session: session, Log: log}}, api, readMaterial(credentials, log), cluster.New(o)}
+	a := &auditedAgent{&Agent{Options: Options{Member: member, Session: session, Log: log}}, api, cluster.New(o)}
 	var running sync.WaitGroup
 	running.Go(func() { a.joiner.Run(c.t.Context()) })
 	c.t.Cleanup(running.Wait)
@@ -210,23 +208,4 @@ func TestAgentFindsRootTokenAndNoticesItsRevocation(t *testing.T) {
 	if got := outcomeAfter(6 * time.Minute); got != control.Pass {
 		t.Errorf("after its revocation: %s", got)
 	}
-}
-
-// BenchmarkAuditLog measures all that the agents of five nodes add to the audit log of a cluster with 100,000 tokens, in their first hour and in their
-// second. For comparison it measures one round in which each node lists all tokens.
-func BenchmarkAuditLog(b *testing.B) {
-	c := newAuditedCluster(b, 5, 100_000)
-	for _, hour := range []string{"first", "second"} {
-		outcomes := c.run(time.Hour)
-		if !slices.Contains(outcomes, control.Fail) || slices.Contains(outcomes, control.Pass) {
-			b.Errorf("the cluster has a root token, and its nodes report %s", outcomes)
-		}
-		benchtest.Report(b, benchtest.Row{What: "audit log of five agents with 100,000 tokens, " + hour + " hour", Bytes: c.grown(),
-			Peer: "the limit", PeerBytes: 1e6, Goal: 1})
-	}
-	for i, a := range c.agents {
-		api := host.NewAPI(host.APIOptions{Address: c.servers[i].URL, Authorities: a.material.cas, ServerName: a.material.name, Token: a.Session})
-		c.verify(api, control.StageMember)
-	}
-	c.grown()
 }

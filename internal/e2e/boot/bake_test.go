@@ -5,7 +5,6 @@ package boot
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -110,17 +108,15 @@ type recipe struct {
 	architecture  string            // default amd64
 	parameters    map[string]string // of the profile
 	drift         []overlay.Fragment
-	unsigned      bool                                    // the baseline has no signature
-	forge         func(overlay.Fragment) overlay.Fragment // every file of the hardening, when its baseline is signed
-	programs      []image.Binary                          // beside the server and hostcheck
-	plugin        string                                  // a build of the example plugin
-	packages      []string                                // of the distribution, beside those of every image
-	controls      string                                  // a file of site controls
-	waivers       string                                  // a file of waivers
-	formats       []string                                // default raw
-	netboot       image.Netboot                           // default: the disk "data" holds the node's data
-	blockSize     int64                                   // default 512
-	slotSize      int64                                   // default: one slot
+	unsigned      bool          // the baseline has no signature
+	plugin        string        // a build of the example plugin
+	packages      []string      // of the distribution, beside those of every image
+	controls      string        // a file of site controls
+	waivers       string        // a file of waivers
+	formats       []string      // default raw
+	netboot       image.Netboot // default: the disk "data" holds the node's data
+	blockSize     int64         // default 512
+	slotSize      int64         // default: one slot
 	secureBoot    *secureboot.Identity
 	policyKey     *measure.PolicyKey
 }
@@ -218,7 +214,7 @@ func assemble(r recipe) (*image.Assembly, error) {
 	}
 	tree, err := compiled.Overlay()
 	if err == nil && !r.unsigned {
-		tree, err = withSignature(tree, sign.baseline, r.forge)
+		err = baseline.Sign(tree, sign.baseline)
 	}
 	if err != nil {
 		return nil, err
@@ -237,25 +233,11 @@ func assemble(r recipe) (*image.Assembly, error) {
 	}
 	return image.New(image.Spec{
 		ShipsLogs: parameters[baseline.LogShipping] == baseline.JournalUpload, Name: "strongroom", Version: cmp.Or(r.version, "0.0.0-"+r.name), Distribution: distribution, Architecture: architecture, Hardware: r.platform == "metal",
-		Overlay: tree, Packages: r.packages, Binaries: slices.Concat(programs, r.programs), Formats: formats, Netboot: r.netboot, DataSize: 2 << 30, BlockSize: r.blockSize,
+		Overlay: tree, Packages: r.packages, Binaries: programs, Formats: formats, Netboot: r.netboot, DataSize: 2 << 30, BlockSize: r.blockSize,
 		SlotSize: r.slotSize, Profile: product.ID + "/" + compiled.Profile.Platform, Parameters: compiled.Profile.Parameters,
 		SecureBoot: cmp.Or(r.secureBoot, &sign.image), PolicyKey: cmp.Or(r.policyKey, &sign.policy),
 		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: filepath.Join(workDir, r.name), CacheDir: filepath.Join(cache, "image"),
 	}, testLog())
-}
-
-// withSignature is a hardening whose baseline is signed, and then forged by a function that is not nil.
-func withSignature(tree *overlay.Tree, key crypto.Signer, forge func(overlay.Fragment) overlay.Fragment) (*overlay.Tree, error) {
-	if err := baseline.Sign(tree, key); err != nil || forge == nil {
-		return tree, err
-	}
-	forged := new(overlay.Tree)
-	for _, f := range tree.Fragments() {
-		if err := forged.Add("the test", forge(f)); err != nil {
-			return nil, err
-		}
-	}
-	return forged, nil
 }
 
 // serverBinary is the server's program as `make image` takes it. For arm64 it is built once, from the same sources.

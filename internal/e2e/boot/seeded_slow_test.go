@@ -39,13 +39,10 @@ type seededMachine struct {
 	access imagelab.Access
 	admin  admin
 	image  measure.Statement
-	blocks []string          // of node.hcl
-	files  map[string][]byte // of the seed
-	shares []string          // as many as the threshold
+	shares []string // as many as the threshold
 }
 
-// newSeededMachine calls prepare, which may be nil, before it writes the seed.
-func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *seededMachine {
+func newSeededMachine(t testing.TB, dir string) *seededMachine {
 	t.Helper()
 	cable, lease := newSegment(t)
 	access := newAccess(t, cable, lease)
@@ -56,15 +53,12 @@ func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *s
 		access: access,
 		admin:  adminWith(t, access),
 		image:  must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(dir, measure.FileName))))),
-		blocks: []string{imagelab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)},
-		files:  map[string][]byte{node.CredentialOperatorCA: access.Operators.CA},
 	}
-	if prepare != nil {
-		prepare(m)
-	}
-	credentials := must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, m.blocks...)))
-	maps.Copy(m.files, seedFiles(credentials))
-	m.config.Extra = []*qemu.Disk{newDisk(t, writeSeed(t, m.files, seedKey))}
+	recovery := fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)
+	credentials := must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock(), recovery)))
+	files := map[string][]byte{node.CredentialOperatorCA: access.Operators.CA}
+	maps.Copy(files, seedFiles(credentials))
+	m.config.Extra = []*qemu.Disk{newDisk(t, writeSeed(t, files, seedKey))}
 	return m
 }
 

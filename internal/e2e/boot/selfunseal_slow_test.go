@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -24,6 +25,7 @@ import (
 const (
 	sharesReleased = "the TPM has released the shares"
 	tpmRefuses     = "Failed to unseal secret using TPM2"
+	scriptEnded    = "the script has ended"
 	// askForShares does as root what an image without self_unseal has no unit for.
 	askForShares = `
 sed '/"sealed":/!d; s/.*"sealed": *"//; s/".*//; s/\\n//g' /var/lib/vault/remembered-shares |
@@ -39,7 +41,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	r := selfUnsealRecipe("self-unseal")
 	r.slotSize = testSlotSize
 	must.NoError(t, bake(t.Context(), r))
-	m := newSeededMachine(t, filepath.Join(workDir, r.name), nil)
+	m := newSeededMachine(t, filepath.Join(workDir, r.name))
 	m.config.Disk = newDisk(t, withSeed(t, filepath.Join(workDir, r.name, "disk.raw"), m.access.Operators.CA))
 
 	first := m.boot(t, m.config)
@@ -87,10 +89,10 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	t.Run("a signed image without self_unseal", func(t *testing.T) {
 		other := selfUnsealRecipe("no-self-unseal")
 		delete(other.parameters, baseline.SelfUnseal)
-		image := scripted(t, "After=vault.service", askForShares, other)
+		image := bakeWithScript(t, other, askForShares)
 		config := m.config
 		config.Disk = newDisk(t, transplant(t, raw(t, m.config.Disk), image))
-		needsHolders(t, config, "bench: done", tpmRefuses, "systemd-creds has ended with status 1")
+		needsHolders(t, config, scriptEnded, tpmRefuses, "systemd-creds has ended with status 1")
 	})
 
 	t.Run("a closed gate", func(t *testing.T) {
@@ -161,4 +163,15 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		requireUndisturbed(t, n, "vault")
 		powerOff(t, n)
 	})
+}
+
+// bakeWithScript bakes an image that runs a script for bash after the server's start, with its output on the console.
+func bakeWithScript(t *testing.T, r recipe, script string) (disk string) {
+	r.parameters["allowed_units"] = "script.service"
+	r.drift = append(r.drift,
+		overlay.File("/usr/lib/script/run", "main() {"+script+"}\noutput=$(main 2>&1)\nprintf '%s\\n"+scriptEnded+"\\n' \"$output\" >/dev/console\n"),
+		overlay.File("/usr/lib/systemd/system/script.service", "[Unit]\nAfter=vault.service\n[Service]\nExecStart=/usr/bin/bash /usr/lib/script/run\n"),
+		overlay.Symlink("/usr/lib/systemd/system/multi-user.target.wants/script.service", "../script.service"))
+	must.NoError(t, bake(t.Context(), r))
+	return filepath.Join(workDir, r.name, "disk.raw")
 }

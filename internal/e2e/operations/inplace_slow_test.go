@@ -21,7 +21,6 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
-	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
@@ -132,35 +131,4 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 	} else {
 		s.Summary(fmt.Sprintf("all %d acknowledged writes can be read", n))
 	}
-}
-
-// BenchmarkUpgrade compares how long a standby is out of its cluster for an upgrade and for a plain reboot: from the
-// stop of its server until it serves again. A container starts no firmware and no kernel, which would add to both.
-func BenchmarkUpgrade(b *testing.B) {
-	s := newSlottedSite(b)
-	if s == nil {
-		return
-	}
-	var stopped time.Time
-	s.Pace, s.Progress = 100*time.Millisecond, func(_ *nodeclient.Node, sentence string) {
-		if strings.HasPrefix(sentence, "stopping") {
-			stopped = time.Now()
-		}
-	}
-	_, standbys := s.roles()
-	node := s.operator[standbys[0]:][:1]
-	var upgrades, reboots []time.Duration
-	for i := range 7 {
-		must.NoError(s.t, s.turn(node, operator.Reboot, nil))
-		reboots = append(reboots, time.Since(stopped))
-		s.requireWhole()
-		image := world.NewUpgrade(b, fmt.Sprint(i+2), 1<<20)
-		must.NoError(s.t, errorOf(s.Upgrade(b.Context(), node, nodeops.Upgrade{Image: image.Parts()})))
-		upgrades = append(upgrades, time.Since(stopped))
-		s.requireWhole()
-	}
-	row := benchtest.Row{What: "in containers: a node is out of its cluster for an upgrade", Took: benchtest.Median(upgrades),
-		Peer: "for a plain reboot", PeerTook: benchtest.Median(reboots), Goal: 1.2}
-	benchtest.Report(b, row)
-	s.Summary(fmt.Sprint(row, " of ", upgrades, " and ", reboots))
 }

@@ -2,19 +2,15 @@ package slotwriter_test
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
-	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -221,24 +217,4 @@ func TestStagingAgainWritesOnlyIfTheSlotIsDamaged(t *testing.T) {
 			t.Fatalf("the image was written %d times, want %d", writes, tt.want)
 		}
 	}
-}
-
-// BenchmarkStage compares a staging with a copy of the root alone to the same place, which is hashed and flushed.
-func BenchmarkStage(b *testing.B) {
-	const size = 256 << 20
-	m, image := slotwritertest.NewMachine(b, slotwritertest.NewImage(b, "1", small), 512, size>>20), slotwritertest.NewImage(b, "2", size)
-	var staged, copied []time.Duration
-	for range 5 {
-		must.NoError(b, m.Node.Clear())
-		copied = append(copied, benchtest.Time(func() {
-			disk := must.Get(m.OpenDisk())
-			defer disk.Close()
-			to := io.MultiWriter(io.NewOffsetWriter(disk, size+11<<20), sha256.New()) // the idle root
-			must.Get(io.CopyBuffer(to, struct{ io.Reader }{bytes.NewReader(image.Root)}, make([]byte, 1<<20)))
-			must.NoError(b, disk.Sync())
-		}))
-		staged = append(staged, benchtest.Time(func() { must.NoError(b, m.Stage(b.Context(), image.Parts(), slotwriter.Insist{})) }))
-	}
-	benchtest.Report(b, benchtest.Row{What: "stage an image with a root of 256 MiB and a kernel of 32 MiB",
-		Took: benchtest.Median(staged), Peer: "copy, hash and flush the root", PeerTook: benchtest.Median(copied), Goal: 1.3})
 }

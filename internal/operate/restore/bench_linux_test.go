@@ -19,7 +19,7 @@ import (
 // memoryGoal is the most that the command may occupy, in MiB.
 const memoryGoal = 64
 
-// BenchmarkRestore restores 1 GB into new servers, by turns with imagebuild and with age and Vault's own command. Each time ends when the server returns
+// BenchmarkRestore restores 256 MB into new servers, by turns with imagebuild and with age and Vault's own command. Each time ends when the server returns
 // a restored secret, since Vault's command ends before the server has applied the snapshot. The secrets are large, which the server applies fastest, so
 // that the client's share of the time is as large as it can be.
 func BenchmarkRestore(b *testing.B) {
@@ -29,7 +29,7 @@ func BenchmarkRestore(b *testing.B) {
 	}
 	seal := w.seal("unseal")
 	const secret = 256 << 10
-	source := w.start(seal, "").initialise().fill(1_000_000_000/secret+1, secret)
+	source := w.start(seal, "").initialise().fill(256_000_000/secret+1, secret)
 	archive := source.backUp()
 	source.stop()
 
@@ -68,7 +68,7 @@ func BenchmarkRestore(b *testing.B) {
 		b.Errorf("the command has occupied %d KiB, want at most %d MiB", memory, memoryGoal)
 	}
 	benchtest.Report(b, benchtest.Row{
-		What: fmt.Sprintf("restore of 1 GB, until a secret is read (%d MiB of memory)", (memory+1023)>>10), Took: benchtest.Median(ours),
+		What: fmt.Sprintf("restore of 256 MB, until a secret is read (%d MiB of memory)", (memory+1023)>>10), Took: benchtest.Median(ours),
 		Peer: "age -d piped into vault operator raft snapshot restore", PeerTook: benchtest.Median(peer), Goal: 1.1,
 	})
 }

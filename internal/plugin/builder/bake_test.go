@@ -177,6 +177,7 @@ func TestBrokenHardeningFailsTheBuild(t *testing.T) {
       "rm -r /usr/lib/sysctl.d",
       "printf 'hv''s.aB3dE5gHaB3dE5gHaB3dE5gH' >/root/.vault-token",
       "echo DB_PASSWORD=hunter22 >>/etc/environment",
+      "echo '/dev/vdb none swap sw 0 0' >>/etc/fstab",
     ]
   }`)
 	build := w.Command(t, dir, "build", ".")
@@ -189,7 +190,7 @@ func TestBrokenHardeningFailsTheBuild(t *testing.T) {
 		t.Error("the output does not name what failed")
 	}
 	said := strings.Join(strings.Fields(strings.ReplaceAll(out, "strongroom-image.test:", "")), " ")
-	for _, want := range []string{"leaked-secrets-absent", "a token of Vault or OpenBao in /root/.vault-token", "value of DB_PASSWORD in /etc/environment"} {
+	for _, want := range []string{"memory-swap-off", "leaked-secrets-absent", "a token of Vault or OpenBao in /root/.vault-token", "value of DB_PASSWORD in /etc/environment"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("the output does not say %q", want)
 		}

@@ -6,14 +6,12 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -120,25 +118,6 @@ func TestSurveyNamesTheMembersWhoseSealedServersRespond(t *testing.T) {
 	if active, running := j.ActiveNode(t.Context(), []string{"127.0.0.3:1", own}); active != "" || len(running) != 1 || running[0] != own {
 		t.Errorf("got the active node %q and the running members %q, want only %s running", active, running, own)
 	}
-}
-
-// BenchmarkRecover compares a recovery, from its survey until the server is active, with the part of that time in
-// which the server stops, starts and elects itself. Both come from the same run, because an election takes a random time.
-func BenchmarkRecover(b *testing.B) {
-	m := newMachine(b)
-	var took, own []time.Duration
-	for range 5 {
-		m.loseQuorum()
-		m.inUnit = 0
-		took = append(took, benchtest.Time(func() {
-			must.NoError(m.t, m.ask(operator.Survey, messages.SurveyParameters{Raft: true}))
-			must.NoError(m.t, m.ask(operator.Recover, m.alone()))
-			m.timed(m.server.RequireProof)
-		}))
-		own = append(own, m.inUnit)
-	}
-	benchtest.Report(b, benchtest.Row{What: "recover a lost quorum", Took: benchtest.Median(took),
-		Peer: "the server's restart and election", PeerTook: benchtest.Median(own), Goal: 1.2})
 }
 
 // The temporary cluster of a restore has no login for the agent.

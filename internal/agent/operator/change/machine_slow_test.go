@@ -33,9 +33,8 @@ type machine struct {
 	*Node
 	t      testing.TB
 	server *nodetest.Single
-	steps  int           // until the power is cut; negative: never
-	last   string        // the point at which it was cut
-	inUnit time.Duration // that the server has needed to stop and to start
+	steps  int    // until the power is cut; negative: never
+	last   string // the point at which it was cut
 }
 
 var errCut = errors.New("the power is cut")
@@ -84,21 +83,15 @@ func (m *machine) Run(_ context.Context, unit string) error {
 	if m.has(node.HeldPath) || m.has(node.ResetPath) {
 		return errors.New("the gate is closed")
 	}
-	m.timed(m.server.Start)
+	m.server.Start()
 	return nil
 }
 
 func (m *machine) Stop(_ context.Context, unit string) error {
 	if unit == m.Server.Unit {
-		m.timed(func() { m.server.Stop(os.Interrupt) })
+		m.server.Stop(os.Interrupt)
 	}
 	return nil
-}
-
-func (m *machine) timed(do func()) {
-	began := time.Now()
-	do()
-	m.inUnit += time.Since(began)
 }
 
 func (m *machine) Running(context.Context, string) (bool, error) { return m.server.Running(), nil }

@@ -25,7 +25,7 @@ func NewGrype(t testing.TB, advisories ...Advisory) Grype {
 	load := func(sql string) {
 		write(t, filepath.Join(g.home, "made-up.sql"), []byte("begin;"+sql+"commit;"))
 		output(t, g.home, nil, "sqlite3", "-bail", "made-up.db", ".read made-up.sql")
-		g.Run(t, "db", "import", "made-up.db")
+		g.run(t, "db", "import", "made-up.db")
 	}
 	// grype itself creates the other tables when it imports a database that has only the version of the schema.
 	load("create table `db_metadata` (`build_timestamp` datetime not null, `model` integer not null, " +
@@ -79,8 +79,8 @@ func grypeRows(t testing.TB, advisories []Advisory) string {
 	return sql.String()
 }
 
-// Run runs grype and returns its output.
-func (g Grype) Run(t testing.TB, args ...string) []byte {
+// run runs grype and returns its output.
+func (g Grype) run(t testing.TB, args ...string) []byte {
 	t.Helper()
 	offline := []string{"GRYPE_DB_AUTO_UPDATE=false", "GRYPE_CHECK_FOR_APP_UPDATE=false"}
 	return output(t, g.home, offline, append([]string{g.program}, args...)...)
@@ -96,7 +96,7 @@ func (g Grype) Scan(t testing.TB, sbom string, args ...string) Result {
 			Artifact      struct{ Name string }
 		}
 	}
-	must.NoError(t, json.Unmarshal(g.Run(t, append([]string{"sbom:" + sbom, "--output=json"}, args...)...), &report))
+	must.NoError(t, json.Unmarshal(g.run(t, append([]string{"sbom:" + sbom, "--output=json"}, args...)...), &report))
 	r := Result{Distribution: report.Distro.Name + " " + report.Distro.Version}
 	for _, m := range report.Matches {
 		r.Findings = append(r.Findings, m.Vulnerability.ID+" "+m.Artifact.Name)

@@ -240,7 +240,7 @@ func (c *Cluster) Up(ctx context.Context) error {
 	}
 	// The first node is initialised as soon as it has passed, while others may still boot.
 	initialised := make(chan error, 1)
-	go func() { initialised <- c.InitialiseFirst(ctx) }()
+	go func() { initialised <- c.initialiseFirst(ctx) }()
 	group.Wait()
 	if err := errors.Join(failures...); err != nil {
 		return err
@@ -262,8 +262,8 @@ func (c *Cluster) passing() []string {
 	return names
 }
 
-// InitialiseFirst waits for a node that passes, and initialises the cluster on it.
-func (c *Cluster) InitialiseFirst(ctx context.Context) error {
+// initialiseFirst waits for a node that passes, and initialises the cluster on it.
+func (c *Cluster) initialiseFirst(ctx context.Context) error {
 	for _, m := range c.members {
 		select {
 		case <-m.decided:

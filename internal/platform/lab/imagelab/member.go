@@ -29,7 +29,6 @@ type Member struct {
 	mu       sync.Mutex
 	uuid     string
 	tpm      *qemu.TPM // nil: none
-	image    string    // see [Cluster.UseImage]
 	disk     *qemu.Disk
 	node     *Node // nil: down
 	report   *report.Document
@@ -102,7 +101,7 @@ func (m *Member) start(ctx context.Context) error {
 		return fmt.Errorf("create a directory for %s: %w", m.name, err)
 	}
 	if m.disk == nil {
-		image := cmp.Or(m.image, c.options.Disks[m.name], c.disk)
+		image := cmp.Or(c.options.Disks[m.name], c.disk)
 		newDisk := func() (*qemu.Disk, error) { return qemu.NewDisk(ctx, m.dir, image) }
 		if _, netboot := c.options.Netboot[m.name]; netboot {
 			newDisk = func() (*qemu.Disk, error) { return qemu.NewEmptyDisk(ctx, m.dir, "data", 4<<30) }

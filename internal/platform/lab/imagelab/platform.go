@@ -66,11 +66,6 @@ func (c *Cluster) Provide(name string, material Material) error {
 	return c.change(name, func(m *Member) { m.material = &material })
 }
 
-// UseImage sets the disk image from which a node's next new disk is made.
-func (c *Cluster) UseImage(name, disk string) error {
-	return c.change(name, func(m *Member) { m.image = disk })
-}
-
 // Enlarge gives a node a larger disk at its next boot.
 func (c *Cluster) Enlarge(name string) error {
 	return c.change(name, func(m *Member) { m.enlarge = true })

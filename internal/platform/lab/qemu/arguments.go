@@ -141,12 +141,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 	if m.config.TPM != nil {
 		arguments = append(arguments, tpmArguments()...)
 	}
-	emulated := Emulated(m.config.Architecture) || m.config.InstructionClock
 	qemu := p.version()
-	arguments = append(arguments, processorArguments(m.config.Architecture, emulated, m.config.processorsWith(qemu), qemu)...)
-	if m.config.InstructionClock {
-		arguments = append(arguments, "-icount", "shift=0")
-	}
+	arguments = append(arguments, processorArguments(m.config.Architecture, Emulated(m.config.Architecture), m.config.processorsWith(qemu), qemu)...)
 	for _, oem := range m.config.OEMStrings {
 		arguments = append(arguments, "-smbios", "type=11,value="+escape(oem))
 	}

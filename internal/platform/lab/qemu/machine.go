@@ -69,10 +69,6 @@ type Config struct {
 	Reboot bool
 	// SecondSerial is a file that gets the output of a second serial port, on amd64.
 	SecondSerial string
-
-	// InstructionClock emulates the processor, and advances the guest's clock by a nanosecond for each instruction, and in real time while it is idle. Work
-	// and waits then relate as on slow hardware.
-	InstructionClock bool
 }
 
 // Kernel is a kernel for direct boot.

@@ -7,10 +7,7 @@ func (c Config) Processors() int { return c.processorsWith(platforms[AMD64].vers
 
 func (c Config) processorsWith(qemu version) int {
 	c = c.withDefaults()
-	switch {
-	case c.InstructionClock: // QEMU counts instructions in one thread
-		return 1
-	case !Emulated(c.Architecture) || c.Architecture == ARM64:
+	if !Emulated(c.Architecture) || c.Architecture == ARM64 {
 		return c.CPUs
 	}
 	return emulatedProcessors(qemu, c.CPUs, c.share(runtime.NumCPU()))

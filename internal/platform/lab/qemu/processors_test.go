@@ -49,10 +49,9 @@ func TestProcessors(t *testing.T) {
 		config Config
 		want   int
 	}{
-		"alone":             {Config{Alone: true}, alone},
-		"with others":       {Config{}, withOthers},
-		"instruction clock": {Config{Alone: true, InstructionClock: true}, 1},
-		"arm64":             {Config{Architecture: ARM64, CPUs: 3}, 3},
+		"alone":       {Config{Alone: true}, alone},
+		"with others": {Config{}, withOthers},
+		"arm64":       {Config{Architecture: ARM64, CPUs: 3}, 3},
 	} {
 		if got := c.config.Processors(); got != c.want {
 			t.Errorf("%s: %d processors, want %d", name, got, c.want)

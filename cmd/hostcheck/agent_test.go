@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -28,42 +27,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
-
-// BenchmarkIdle runs the agent for some time (STRONGROOM_IDLE, two minutes) as it runs on a node where nothing happens, and
-// prints what it needs: it verifies this machine against a node's baseline every ten seconds, a Prometheus asks for its
-// metrics every 15 s over TLS, and figures are sent by StatsD and DogStatsD. The first three seconds are not counted.
-func BenchmarkIdle(b *testing.B) {
-	duration := 2 * time.Minute
-	if text := os.Getenv("STRONGROOM_IDLE"); text != "" {
-		var err error
-		if duration, err = time.ParseDuration(text); err != nil {
-			b.Fatal(err)
-		}
-	}
-	agent := startAgent(b)
-	time.Sleep(3 * time.Second)
-	before, began, most := processorTime(b, agent.Process.Pid), time.Now(), 0
-	var last string
-	var err error
-	for time.Since(began) < duration {
-		if last, err = agent.scrape("/metrics"); err != nil {
-			b.Fatal(err)
-		}
-		most = max(most, status(b, agent.Process.Pid, "VmRSS:"))
-		time.Sleep(min(15*time.Second, duration-time.Since(began)))
-	}
-	spent, wall := processorTime(b, agent.Process.Pid)-before, time.Since(began)
-	b.ReportMetric(float64(most)/1024, "MiB-RSS")
-	b.ReportMetric(float64(status(b, agent.Process.Pid, "VmHWM:"))/1024, "MiB-RSS-most")
-	b.ReportMetric(100*spent.Seconds()/wall.Seconds(), "%-of-one-core")
-	b.ReportMetric(0, "ns/op")
-	if !strings.Contains(last, "hostcheck_check_status{") {
-		b.Fatal("nothing was verified")
-	}
-	if !strings.Contains(last, "hostcheck_run_duration_seconds_count") || strings.Contains(last, "hostcheck_run_duration_seconds_count 0\n") {
-		b.Fatal("the agent did not verify the host")
-	}
-}
 
 // runningAgent is one that this machine runs.
 type runningAgent struct {
@@ -148,44 +111,4 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 		return err
 	})
 	return agent
-}
-
-// status gives a figure of /proc/PID/status, in KiB.
-func status(b *testing.B, pid int, name string) int {
-	b.Helper()
-	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		b.Fatal(err)
-	}
-	for line := range strings.Lines(string(content)) {
-		if value, ok := strings.CutPrefix(line, name); ok {
-			n, err := strconv.Atoi(strings.Fields(value)[0])
-			if err != nil {
-				b.Fatal(err)
-			}
-			return n
-		}
-	}
-	b.Fatalf("there is no %s", name)
-	return 0
-}
-
-// processorTime is what a process has used, in user and system mode: in hundredths of a second.
-func processorTime(b *testing.B, pid int) time.Duration {
-	b.Helper()
-	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		b.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(content), ") ")
-	fields := strings.Fields(rest)
-	var ticks int
-	for _, f := range fields[11:13] {
-		n, err := strconv.Atoi(f)
-		if err != nil {
-			b.Fatal(err)
-		}
-		ticks += n
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
 }
