@@ -116,13 +116,17 @@ func (p *driver) eraseStep(title string, e rack.Erasure, former ...inventory.Mac
 // checkIdle does not take silence for the loss of a machine, because only this computer may be cut off. A machine whose
 // power is unknown is started by hand, or fails at its BMC.
 func checkIdle(s rack.Status) error {
-	mayServe := s.Power != "off" && s.Power != "" && s.Server == ""
 	hasData := !slices.Contains([]string{"", operator.ServerDown, operator.ServerUnknown, operator.ServerUninitialized}, s.Server)
-	if mayServe || hasData {
+	if runsUnknownSystem(s) || hasData {
 		return hints.With(fmt.Errorf("%s is on, and may still run a member of the cluster", s.Name),
 			"check that this computer reaches "+s.Address+"; if the machine's console shows that its data is lost, switch it off")
 	}
 	return nil
+}
+
+func runsUnknownSystem(s rack.Status) bool {
+	isOn := s.Power != "off" && s.Power != ""
+	return isOn && s.Server == ""
 }
 
 func withHint(check func(context.Context) error, hint string) func(context.Context) error {

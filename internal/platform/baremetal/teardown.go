@@ -51,7 +51,7 @@ func (p *driver) teardownStep(name string, isKnownAsNode bool) clusterdir.Step {
 
 // checkUnused protects a machine that has a block in the inventory, but may never have been installed.
 func checkUnused(s rack.Status) error {
-	if isOn := s.Power != "off" && s.Power != ""; isOn && s.Server == "" {
+	if runsUnknownSystem(s) {
 		return hints.With(fmt.Errorf("%s is on, and nothing shows that it is a node of this cluster, so it may be in use", s.Name),
 			"if it has never been a node, delete its block; otherwise switch it off")
 	}
