@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// Swaps, mounts and sockets are read by procfs of Prometheus. kernelargs_linux.go, modules_linux.go and process_linux.go have parsers of our own
-// and state what procfs lacks.
+// Swaps, mounts and UDP sockets are read by procfs of Prometheus. kernelargs_linux.go, modules_linux.go, process_linux.go and
+// tcplisteners_linux.go have parsers of our own and state what procfs lacks.
 
 func (l *LiveHost) procfs() (procfs.FS, error) {
 	return procfs.NewFS(filepath.Join(l.dir, "proc"))
@@ -107,13 +107,10 @@ func unescapeOctal(s string) string {
 	return b.String()
 }
 
-const tcpListen = 0x0a // TCP_LISTEN of the kernel's tcp_states.h
-
 // readListeners reads the sockets of PID 1's network namespace, for the same reason as
 // readMounts. The files of IPv6 are missing when the kernel runs without it.
 //
-// procfs calls its readers of TCP deprecated in favour of sock_diag, which is faster on a machine
-// with a large table of connections. But sock_diag needs kernel modules (inet_diag, tcp_diag) that
+// sock_diag would be faster. But it needs kernel modules (inet_diag, tcp_diag) that
 // nothing else on the node needs, and it only sees the caller's namespace.
 func (l *LiveHost) readListeners() (_ []Listener, err error) {
 	defer recoverParser(&err, "/proc/1/net")
@@ -121,11 +118,11 @@ func (l *LiveHost) readListeners() (_ []Listener, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read /proc/1/net: %w", err)
 	}
-	tcp, err := proc.NetTCP() //lint:ignore SA1019 see above
+	tcp, err := l.readTCPListeners("tcp")
 	if err != nil {
 		return nil, fmt.Errorf("cannot read /proc/1/net/tcp: %w", err)
 	}
-	tcp6, err := proc.NetTCP6() //lint:ignore SA1019 see above
+	tcp6, err := l.readTCPListeners("tcp6")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read /proc/1/net/tcp6: %w", err)
 	}
@@ -137,12 +134,7 @@ func (l *LiveHost) readListeners() (_ []Listener, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read /proc/1/net/udp6: %w", err)
 	}
-	var out []Listener
-	for _, s := range append(tcp, tcp6...) {
-		if s.St == tcpListen {
-			out = append(out, Listener{"tcp", s.LocalAddr.String(), uint16(s.LocalPort), uint32(s.UID)})
-		}
-	}
+	out := slices.Concat(tcp, tcp6)
 	for _, s := range append(udp, udp6...) {
 		if s.RemPort == 0 && s.RemAddr.IsUnspecified() {
 			out = append(out, Listener{"udp", s.LocalAddr.String(), uint16(s.LocalPort), uint32(s.UID)})
