@@ -5,16 +5,20 @@ import (
 	"fmt"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 // Run starts a unit, and waits until the start has ended. For a oneshot service that is when its command has ended.
 func (s *Systemd) Run(ctx context.Context, name string) error {
-	result := make(chan string, 1)
-	err := s.with(ctx, func(conn *systemd.Conn) error {
-		_, err := conn.StartUnitContext(ctx, name, "replace", result)
-		return err
-	})
+	// The result is a signal, which the lasting connection does not receive.
+	conn, err := s.connect(ctx, host.DialSystemd)
 	if err != nil {
+		return fmt.Errorf("cannot start %s: %w", name, err)
+	}
+	defer conn.Close()
+	result := make(chan string, 1)
+	if _, err := conn.StartUnitContext(ctx, name, "replace", result); err != nil {
 		return fmt.Errorf("cannot start %s: %w", name, err)
 	}
 	select {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -38,6 +39,8 @@ type Units interface {
 
 // Systemd is the service manager of this machine, over its private socket, which only root can use: the image has no D-Bus broker.
 type Systemd struct {
+	socket string // empty: host.SystemdSocket
+
 	mu   sync.Mutex
 	conn *systemd.Conn
 }
@@ -176,7 +179,8 @@ func (s *Systemd) Close() {
 	s.drop()
 }
 
-// with calls use with the connection, which it opens on first use and after a daemon-reexec.
+// with calls use with the connection, which it opens on first use and after a daemon-reexec. It receives no signals,
+// so use cannot wait for the end of a job.
 func (s *Systemd) with(ctx context.Context, use func(*systemd.Conn) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,13 +189,20 @@ func (s *Systemd) with(ctx context.Context, use func(*systemd.Conn) error) error
 	}
 	if s.conn == nil {
 		// The connection outlives the request that happens to open it.
-		conn, err := systemd.NewConnection(func() (*dbus.Conn, error) { return host.DialSystemd(context.WithoutCancel(ctx), host.SystemdSocket) })
+		conn, err := s.connect(context.WithoutCancel(ctx), host.DialSystemdForCalls)
 		if err != nil {
 			return err
 		}
 		s.conn = conn
 	}
 	return use(s.conn)
+}
+
+// connect opens one connection, although go-systemd asks for a second one for signals: systemd would send each signal twice.
+func (s *Systemd) connect(ctx context.Context, dial func(context.Context, string) (*dbus.Conn, error)) (*systemd.Conn, error) {
+	return systemd.NewConnection(sync.OnceValues(func() (*dbus.Conn, error) {
+		return dial(ctx, cmp.Or(s.socket, host.SystemdSocket))
+	}))
 }
 
 func (s *Systemd) drop() {

@@ -40,7 +40,7 @@ func (s *systemd) connect(ctx context.Context) (*dbus.Conn, error) {
 	// happens to open it, so it has a context of its own, tied to the caller's while dialling only.
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, cancel)
-	conn, err := DialSystemd(life, s.socket)
+	conn, err := DialSystemdForCalls(life, s.socket)
 	if err != nil && s.bus {
 		private := err
 		if conn, err = dialBus(life); err != nil {

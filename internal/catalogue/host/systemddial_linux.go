@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"net"
 	"os"
 	"strconv"
 	"time"
@@ -23,6 +24,20 @@ const (
 func DialSystemd(ctx context.Context, socket string) (*dbus.Conn, error) {
 	conn, err := dbus.Dial("unix:path="+dbus.EscapeBusAddressValue(socket), dbus.WithContext(ctx))
 	if err != nil {
+		return nil, err
+	}
+	return greet(conn, func() error { return ping(ctx, conn) })
+}
+
+// DialSystemdForCalls is like [DialSystemd], but the connection receives no signals.
+func DialSystemdForCalls(ctx context.Context, socket string) (*dbus.Conn, error) {
+	stream, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := dbus.NewConn(newWithoutSignals(stream), dbus.WithContext(ctx))
+	if err != nil {
+		stream.Close()
 		return nil, err
 	}
 	return greet(conn, func() error { return ping(ctx, conn) })

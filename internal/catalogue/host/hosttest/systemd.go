@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -25,6 +26,7 @@ type Systemd struct {
 	t          testing.TB
 	subscribed chan net.Conn
 	conn       net.Conn
+	clients    sync.Map // net.Conn → nil, after the authentication
 }
 
 // ServeSystemd listens at the path of a socket until the test is over.
@@ -70,6 +72,8 @@ func (s *Systemd) talk(conn net.Conn) {
 			break
 		}
 	}
+	s.clients.Store(conn, nil)
+	defer s.clients.Delete(conn)
 	var first *dbus.Message
 	if s.Busy.Load() {
 		var err error
@@ -127,6 +131,19 @@ func (s *Systemd) talk(conn net.Conn) {
 // Send sends a signal, its name with its interface, to the first client that subscribed, and waits for one.
 func (s *Systemd) Send(path, name string, body ...any) {
 	s.t.Helper()
+	if err := newSignal(path, name, body).EncodeTo(s.subscriber(), binary.LittleEndian); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// Broadcast sends a signal to all clients, subscribed or not, as systemd does on its private socket.
+func (s *Systemd) Broadcast(path, name string, body ...any) {
+	for conn := range s.clients.Range {
+		_ = newSignal(path, name, body).EncodeTo(conn.(net.Conn), binary.LittleEndian) // the client may have gone
+	}
+}
+
+func newSignal(path, name string, body []any) *dbus.Message {
 	at := strings.LastIndex(name, ".")
 	signal := &dbus.Message{Type: dbus.TypeSignal, Headers: map[dbus.HeaderField]dbus.Variant{
 		dbus.FieldPath:      dbus.MakeVariant(dbus.ObjectPath(path)),
@@ -136,9 +153,7 @@ func (s *Systemd) Send(path, name string, body ...any) {
 	if len(body) > 0 {
 		signal.Headers[dbus.FieldSignature] = dbus.MakeVariant(dbus.SignatureOf(body...))
 	}
-	if err := signal.EncodeTo(s.subscriber(), binary.LittleEndian); err != nil {
-		s.t.Fatal(err)
-	}
+	return signal
 }
 
 // HangUp ends the connection of that client.
