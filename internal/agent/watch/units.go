@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -87,14 +88,36 @@ func (s states) isNews(signal *bus.Signal) bool {
 		return true
 	}
 	key := fmt.Sprint(signal.Path, " ", signal.Body[0])
-	if reflect.DeepEqual(s[key], signal.Body) {
+	state := withoutBookkeeping(signal.Body)
+	if reflect.DeepEqual(s[key], state) {
 		return false
 	}
 	if len(s) >= mostStates {
 		clear(s)
 	}
-	s[key] = signal.Body
+	s[key] = state
 	return true
+}
+
+// withoutBookkeeping returns the body of a PropertiesChanged signal without the properties that no control reads. They
+// change whenever a timer elapses: in the timer, and in each unit that its service depends on, even if that is skipped.
+func withoutBookkeeping(body []any) []any {
+	body = slices.Clone(body)
+	for i, part := range body {
+		if properties, ok := part.(map[string]bus.Variant); ok {
+			properties = maps.Clone(properties)
+			maps.DeleteFunc(properties, func(name string, _ bus.Variant) bool { return slices.Contains(bookkeeping, name) })
+			body[i] = properties
+		}
+	}
+	return body
+}
+
+// bookkeeping contains neither ActiveState nor the times at which it has changed, so each start and stop is still news.
+var bookkeeping = []string{
+	"Job", "SubState", "StateChangeTimestamp", "StateChangeTimestampMonotonic",
+	"ConditionTimestamp", "ConditionTimestampMonotonic", "AssertTimestamp", "AssertTimestampMonotonic",
+	"NextElapseUSecRealtime", "NextElapseUSecMonotonic", "LastTriggerUSec", "LastTriggerUSecMonotonic",
 }
 
 // begins reports whether a Reloading signal is the one at the start of a daemon-reload. Only the one at its end is a change.

@@ -317,6 +317,30 @@ func TestRepeatedStateOfAUnitIsNoChange(t *testing.T) {
 	expectSilence(t, said)
 }
 
+func TestBookkeepingOfAUnitIsNoChange(t *testing.T) {
+	known := states{}
+	for i, step := range []struct {
+		property string
+		value    any
+		isNews   bool
+	}{
+		{"ActiveState", "active", true},
+		{"SubState", "running", false},
+		{"ConditionTimestamp", uint64(2), false},
+		{"NextElapseUSecMonotonic", uint64(3), false},
+		{"ActiveEnterTimestamp", uint64(4), true}, // a restart
+		{"ActiveState", "active", true},
+		{"ActiveState", "inactive", true},
+	} {
+		properties := map[string]bus.Variant{"ActiveState": bus.MakeVariant("active")}
+		properties[step.property] = bus.MakeVariant(step.value)
+		signal := &bus.Signal{Path: unitPaths + "a_2etimer", Body: []any{"org.freedesktop.systemd1.Unit", properties, []string{}}}
+		if got := known.isNews(signal); got != step.isNews {
+			t.Errorf("step %d, %s: news is %t", i, step.property, got)
+		}
+	}
+}
+
 func TestUnitsOfBusySystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "private")
 	systemd := hosttest.ServeSystemd(t, socket, nil)
