@@ -42,6 +42,9 @@ import (
 // ownUnit is the agent's unit.
 const ownUnit = "hostcheck.service"
 
+// rotateUnit rotates the audit log.
+const rotateUnit = "strongroom-rotate.service"
+
 func runCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "run",
@@ -84,7 +87,8 @@ func runAgent(ctx context.Context) error {
 		go hashAhead(options.Digests, own.server.Binary)
 	}
 	// The agent changes its own status line, and a client that polls starts a worker for each request.
-	ignored := append(watch.Ignored{ownUnit}, operator.ReadingUnits()...)
+	// The rotation runs every minute. The periodic verification still covers all of these units.
+	ignored := append(watch.Ignored{ownUnit, rotateUnit}, operator.ReadingUnits()...)
 	units := &agent.Systemd{}
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
 	exporter.ExportShares(keyshares.Kept("/").List)
