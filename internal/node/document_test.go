@@ -22,7 +22,10 @@ func TestManualTables(t *testing.T) {
 			keys = append(keys, key)
 		}
 	}
-	regions := docstest.Tables(t, "node-config", docstest.KeyColumns, keys)
+	for i, key := range keys {
+		keys[i].Facts = []string{valueAndDefault(key.Facts[0], key.Facts[1])}
+	}
+	regions := docstest.Tables(t, "node-config", []string{"Key", "Value", "Meaning"}, keys)
 	isRootToken := func(name string) bool { return name == CredentialBootstrapToken }
 	ofSinks := slices.DeleteFunc(slices.Clone(BootstrapCredentialNames), isRootToken)
 	regions["credentials"] = docstest.Header("Used by", "Credentials") +
@@ -30,6 +33,17 @@ func TestManualTables(t *testing.T) {
 		docstest.Row("The tokens of the sinks in `bootstrap`", docstest.Quoted(ofSinks...)) +
 		docstest.Row("All other references", docstest.Quoted(CredentialNames...))
 	regions.Check(t, "node-config", *update)
+}
+
+// valueAndDefault joins the two facts of a key into one cell. Most keys are texts without a default, and get an empty cell.
+func valueAndDefault(value, usual string) string {
+	if value == "text" {
+		value = ""
+	}
+	if strings.HasPrefix(usual, "`") {
+		usual = "default " + usual
+	}
+	return strings.Trim(value+"; "+usual, "; ")
 }
 
 func TestCompleteExamplesOfTheManualAreValid(t *testing.T) {

@@ -1,9 +1,7 @@
 package settings_test
 
 import (
-	"cmp"
 	"flag"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -14,45 +12,74 @@ import (
 var update = flag.Bool("update", false, "write the tables of docs/reference/server-settings.md")
 
 func TestManualTables(t *testing.T) {
-	docstest.Regions{"settings": reference()}.Check(t, "server-settings", *update)
-}
-
-func reference() string {
-	var passed, ours, unsafe strings.Builder
+	paths := strings.NewReplacer("${server.run}", "/run/SERVER", "${server.data}", "/var/lib/SERVER", "${server.account}", "SERVER")
+	var passed, ours, unsafe manualTable
 	for _, s := range settings.Table() {
-		name := "`" + s.Name + "`" + map[string]string{"vault": " (Vault)", "openbao": " (OpenBao)"}[s.Only]
-		accepted := code(strings.NewReplacer("${server.run}", "/run/SERVER", "${server.data}", "/var/lib/SERVER",
-			"${server.account}", "SERVER").Replace(s.Harmless))
+		accepted := code(paths.Replace(s.Harmless))
 		switch s.Class {
 		case settings.Ours:
-			fmt.Fprintf(&ours, "| %s | %s | %s |\n", name, sentence(s.Instead), accepted)
+			ours.add(s, sentence(s.Instead), accepted)
 		case settings.Unsafe:
-			fmt.Fprintf(&unsafe, "| %s | %s | %s | %s |\n", name, sentence(s.Why), sentence(s.Instead), accepted)
+			unsafe.add(s, sentence(s.Why), accepted)
 		default:
 			usual := code(s.Default)
 			if parameter, ok := strings.CutPrefix(s.Default, "$"); ok {
 				usual = "the parameter " + code(parameter)
 			}
-			fmt.Fprintf(&passed, "| %s | %s | %s | %s |\n", name, s.Type.Values, usual, bound(s))
+			values := strings.Replace(s.Type.Values, `a duration such as "90s", "12h" or "30d"`, "a duration", 1)
+			passed.add(s, strings.TrimSuffix(values+"; "+bound(s), "; "), usual)
 		}
 	}
-	return "\n### Free and bounded\n\nWhere no default is given, the server's own applies.\n\n" +
-		"| Setting | Values | Default on a node | Bound |\n|---|---|---|---|\n" + passed.String() +
-		"\n### Ours\n\nSERVER stands for `vault` or `openbao`.\n\n" +
-		"| Setting | What to do | Accepted value |\n|---|---|---|\n" + ours.String() +
-		"\n### Unsafe\n\n| Setting | Reason | What to do | Accepted value |\n|---|---|---|---|\n" + unsafe.String()
+	docstest.Regions{
+		"passed": passed.render("Settings", "Values", "Default"),
+		"ours":   ours.render("Settings", "What to do", "Accepted value"),
+		"unsafe": unsafe.render("Settings", "Reason", "Accepted value"),
+	}.Check(t, "server-settings", *update)
+}
+
+// manualRow is what the settings in one row of a table have in common.
+type manualRow struct{ block, server, second, third string }
+
+// manualTable gives one row to the settings of a block that differ only in their names.
+type manualTable struct {
+	rows  []manualRow
+	names map[manualRow][]string
+}
+
+func (m *manualTable) add(s settings.Setting, second, third string) {
+	row := manualRow{server: s.Only, second: second, third: third}
+	if block, _, ok := strings.Cut(s.Name, "."); ok {
+		row.block = block
+	}
+	if m.names == nil {
+		m.names = map[manualRow][]string{}
+	}
+	if m.names[row] == nil {
+		m.rows = append(m.rows, row)
+	}
+	m.names[row] = append(m.names[row], s.Name)
+}
+
+func (m *manualTable) render(columns ...string) string {
+	var text strings.Builder
+	text.WriteString(docstest.Header(columns...))
+	for _, row := range m.rows {
+		server := map[string]string{"vault": " (Vault)", "openbao": " (OpenBao)"}[row.server]
+		text.WriteString(docstest.Row(docstest.Quoted(m.names[row]...)+server, row.second, row.third))
+	}
+	return text.String()
 }
 
 func bound(s settings.Setting) string {
 	switch {
 	case s.AtMost != "":
-		return "at most the parameter " + code(s.AtMost)
+		return "at most " + code(s.AtMost)
 	case s.AtLeast != "":
-		return "at least the parameter " + code(s.AtLeast)
+		return "at least " + code(s.AtLeast)
 	case s.Further:
 		return "only on a further listener"
 	case s.Class == settings.Bounded:
-		return cmp.Or(s.Type.Bound, "these values")
+		return s.Type.Bound
 	}
 	return ""
 }
