@@ -111,7 +111,7 @@ func versionCommand() *cobra.Command {
 		Use:   "version",
 		Short: "Print the version, as --version does",
 		Long: `version prints the version of this program. If the program was not built from a release, the version includes the
-commit, as in 0.1.0-dev+gabc1234.`,
+commit, as in 0.5.0-dev+gabc1234.`,
 		Example: `  hostcheck version`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

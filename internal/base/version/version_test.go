@@ -20,13 +20,13 @@ func TestRecorded(t *testing.T) {
 		{"v1.4.0", "", "", "1.4.0"},
 		{"v1.4.0-rc.1", "", "", "1.4.0-rc.1"},
 		{"v1.4.0", revision, "false", "1.4.0"},
-		{"v1.4.0+dirty", revision, "true", "0.1.0-dev+ge182f7c.dirty"},
-		{"v0.0.0-20260131120000-e182f7c1d2b3", "", "", "0.1.0-dev+ge182f7c"},
+		{"v1.4.0+dirty", revision, "true", Development + "+ge182f7c.dirty"},
+		{"v0.0.0-20260131120000-e182f7c1d2b3", "", "", Development + "+ge182f7c"},
 		{"v1.4.1-0.20260131120000-e182f7c1d2b3", "", "", "1.4.1-dev+ge182f7c"},
-		{"v0.0.0-20260131120000-e182f7c1d2b3+dirty", revision, "true", "0.1.0-dev+ge182f7c.dirty"},
-		{"(devel)", revision, "false", "0.1.0-dev+ge182f7c"},
-		{"(devel)", "", "", "0.1.0-dev"},
-		{"", "", "", "0.1.0-dev"},
+		{"v0.0.0-20260131120000-e182f7c1d2b3+dirty", revision, "true", Development + "+ge182f7c.dirty"},
+		{"(devel)", revision, "false", Development + "+ge182f7c"},
+		{"(devel)", "", "", Development},
+		{"", "", "", Development},
 	} {
 		info := &debug.BuildInfo{Main: debug.Module{Version: tt.module}}
 		if tt.revision != "" {
