@@ -57,7 +57,7 @@ func ceremonyPlan(m *holder.Connection, roster keyshares.Roster) commandline.Pla
 		plan.Warn("Every share will be required, so the loss of one cannot be repaired.")
 	}
 	if !m.Seal.HoldsLastProof {
-		plan.Warn("The active node is of an earlier release, which does not notice a torn rekey. Take and fetch a backup before the last proof.")
+		plan.Warn("The active node runs a release before 0.5.0, which does not notice a torn rekey. Take and fetch a backup before the last proof.")
 	}
 	if missed := missedBy(m); missed != "" {
 		plan.Warn("%s", missed)

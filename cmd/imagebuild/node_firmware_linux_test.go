@@ -171,7 +171,7 @@ func TestDirectoryUnlocksAllNodes(t *testing.T) {
 func TestFirmwareCommandsExplainANodeOfAnEarlierRelease(t *testing.T) {
 	watchedNode(t)
 	for _, command := range []string{"announce", "cancel", "unlock"} {
-		requireNodeCommand(t, "firmware "+command+" --all --yes", exitFailure, "earlier release")
+		requireNodeCommand(t, "firmware "+command+" --all --yes", exitFailure, "before 0.4.0")
 	}
 }
 

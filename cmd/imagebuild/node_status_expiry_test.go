@@ -40,7 +40,7 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 		"-n " + earlier:          {"no date is known for logs.ca;": 1},
 		"--expiry":               {"\nseal.credentials": 1, "\ntls.ca": 1, "\ntls.cert": 2, "\ncontext.certificate": 1},
 		"--format json":          {`"state": "warning"`: 2, `"renews_itself": true`: 2, `"context_expiry"`: 1},
-		"--expiry -n " + earlier: {"all 3 nodes": 0, "from an earlier release": 1},
+		"--expiry -n " + earlier: {"all 3 nodes": 0, "from a release before 0.4.0": 1},
 	} {
 		code, stdout, stderr := cli(strings.Fields("node status -n " + a + " -n " + b + " " + arguments)...)
 		counts["\x1b"] = 0

@@ -50,7 +50,7 @@ func newSharesFetchCommand() *cobra.Command {
 		Long: `fetch saves each secret that your key decrypts, still encrypted. It then shows the node that you can decrypt it, and the
 node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.
 
-With DIR, the nodes store your encrypted shares for the directory. Nodes of earlier releases cannot, so the command then
+With DIR, the nodes store your encrypted shares for the directory. Nodes before 0.5.0 cannot, so the command then
 writes them into the directory, which you commit.`,
 		Example: `  imagebuild shares fetch
   imagebuild shares fetch --identity key.txt`,

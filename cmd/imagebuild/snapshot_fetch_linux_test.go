@@ -38,7 +38,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 		t.Errorf("an operator: exit status %d, %s", code, stderr)
 	}
 	code, out, stderr := fetch(operator.Admin)
-	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "earlier release") {
+	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.4.0") {
 		t.Errorf("exit status %d:\n%s%s", code, out, stderr)
 	}
 	if code, out, stderr := fetch(operator.Admin, "--node", current.Address); code != exitOK || out+stderr != "" {

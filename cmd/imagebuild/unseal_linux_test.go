@@ -111,7 +111,7 @@ func TestUnsealRefusesWhatIsWrongAndKeepsTheOthersShares(t *testing.T) {
 	s.change(func() { s.earlier = true })
 	s.cutPower()
 	s.unsealWith(s.alice, s.bob)
-	s.alice.cannot("rekey status", "earlier release")
+	s.alice.cannot("rekey status", "before 0.4.0")
 }
 
 func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {

@@ -163,7 +163,7 @@ variable "operator_revoked" {
 }
 
 variable "hide_uninitialised" {
-  description = "Whether a node refuses clients until it is initialised. By default it does, unless an earlier release created the cluster."
+  description = "Whether a node refuses clients until it is initialised. By default it does, unless a release before 0.4.0 created the cluster."
   type        = bool
   default     = null
 }
@@ -171,7 +171,7 @@ variable "hide_uninitialised" {
 variable "strict_egress" {
   type        = bool
   default     = false
-  description = "Whether the nodes may connect only to the hosts that they need. Images of earlier releases refuse it."
+  description = "Whether the nodes may connect only to the hosts that they need. Images of releases before 0.3.0 refuse it."
 }
 
 variable "egress" {

@@ -50,7 +50,7 @@ variable "encryption_at_host" {
 variable "select_identity" {
   type        = bool
   default     = false
-  description = "Whether node.hcl names the nodes' identity, so that a machine may have others. Images of earlier releases refuse it."
+  description = "Whether node.hcl names the nodes' identity, so that a machine may have others. Images of releases before 0.3.0 refuse it."
 }
 
 variable "identity_ids" {
@@ -148,7 +148,7 @@ variable "operator_revoked" {
 }
 
 variable "hide_uninitialised" {
-  description = "Whether a node refuses clients until it is initialised. By default it does, unless an earlier release created the cluster."
+  description = "Whether a node refuses clients until it is initialised. By default it does, unless a release before 0.4.0 created the cluster."
   type        = bool
   default     = null
 }
@@ -156,7 +156,7 @@ variable "hide_uninitialised" {
 variable "strict_egress" {
   type        = bool
   default     = false
-  description = "Whether the nodes may connect only to the hosts that they need. Images of earlier releases refuse it."
+  description = "Whether the nodes may connect only to the hosts that they need. Images of releases before 0.3.0 refuse it."
 }
 
 variable "egress" {

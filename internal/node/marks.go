@@ -40,7 +40,7 @@ const (
 	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
 	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
 	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
-	KeptRemedy = "send the file again with this release's imagebuild node reload --node-config, " +
+	KeptRemedy = "send the file again with imagebuild node reload --node-config, from release 0.4.0 or later, " +
 		"or discard it with imagebuild node reload --from-source"
 )
 

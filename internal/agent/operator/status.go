@@ -210,7 +210,7 @@ func (s NodeStatus) Expiring(now time.Time) []expiry.Entry {
 	}
 	return []expiry.Entry{{
 		Kind: expiry.Other, Name: "node", State: expiry.Unknown, Expected: true,
-		Unknown: "the node has sent no list: its image is from an earlier release, or its agent is not running",
+		Unknown: "the node has sent no list: its image is from a release before 0.4.0, or its agent is not running",
 		Remedy:  "roll out a current image, or read `imagebuild node logs hostcheck`",
 	}}
 }

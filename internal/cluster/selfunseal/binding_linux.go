@@ -46,7 +46,7 @@ func (k *ShareStore) complete(ctx context.Context, b binding, plain []byte) (bin
 	if b.Credential == "" {
 		b.Credential, err = k.sealCredential(ctx, plain, b.PCRs)
 		if err != nil {
-			k.Log.Warn("an image of an earlier release could not use the remembered shares yet", "error", err)
+			k.Log.Warn("an image of release 0.4.0 could not use the remembered shares yet", "error", err)
 		}
 	}
 	return b, nil

@@ -189,7 +189,7 @@ func (a *assessor) describesSeal(sealType string) bool {
 func (a *assessor) checkShares(proofs *shares.State) {
 	if a.Copy.required.Digest == "" {
 		a.lacks(SharesGap, "only an admin can see which key shares the backup requires")
-		a.ask("The backup is from an earlier release, whose manifests do not name their key shares. An admin can check them with status, "+
+		a.ask("The backup is from a release before 0.5.0, whose manifests do not name their key shares. An admin can check them with status, "+
 			"and should roll out a current image.", a.run.Dir.Command("up", "--update"))
 		return
 	}

@@ -99,7 +99,7 @@ func (s *State) proofTask(text string) clusterdir.Task {
 	if s.NodesTakeDeposits() {
 		return task(text, s.dir.Command("unseal"))
 	}
-	return task(text+" The nodes are of an earlier release, so the holder must then commit "+Dir+".", s.dir.Command("shares fetch"))
+	return task(text+" The nodes run a release before 0.5.0, so the holder must then commit "+Dir+".", s.dir.Command("shares fetch"))
 }
 
 // hasOnlyAdoptedShares reports whether the shares are from before the cluster had a directory.

@@ -30,7 +30,7 @@ func (o Options) adaptAsEarlier(ctx context.Context, data *cloud.Network, comple
 	node.RankRoutesAsEarlier(&data.Network)
 	if _, err := os.Stat(o.path(dataUsedPath)); err != nil {
 		if reason := earlierRefusal(data, complete); reason != "" {
-			message := "the node stays on DHCP to keep its address, because an earlier release refused these data"
+			message := "the node stays on DHCP to keep its address, because a release before 0.4.0 refused these data"
 			return node.AdaptedNetwork{Lost: []string{message + " (" + reason + ")"}}
 		}
 		if err := atomicfile.WriteFile(o.path(dataUsedPath), nil, 0o644, atomicfile.Durable); err != nil {
@@ -42,7 +42,7 @@ func (o Options) adaptAsEarlier(ctx context.Context, data *cloud.Network, comple
 	overridden := func(s *netconf.Settings) bool { return s.DHCP4Overrides != none || s.DHCP6Overrides != none }
 	if slices.ContainsFunc(adapted.AllSettings(), overridden) {
 		adapted.Notes = append(adapted.Notes, "the identifier, the overrides and the metrics for DHCP are left out, "+
-			"so that the node keeps the lease and the routes that it had with an earlier release")
+			"so that the node keeps the lease and the routes that it had before release 0.4.0")
 	}
 	for _, s := range adapted.AllSettings() {
 		s.DHCP4Overrides = none

@@ -60,7 +60,7 @@ func TestUpgradedNodeKeepsTheOrderOfItsRoutes(t *testing.T) {
 		ens9: {addresses: [192.0.2.11/24, '2001:db8::11/64'], routes: [
 			{to: default, via: 192.0.2.1, metric: 200}, {to: default, via: 192.0.2.2},
 			{to: default, via: '2001:db8::1'}, {to: default, via: '2001:db8::2', metric: 50}]}}`)
-	requireMatches(t, prepared(t, upgradedWithSeed(t, files)), "RouteMetric=1024", "UseDNS=yes", "notes: .*earlier release",
+	requireMatches(t, prepared(t, upgradedWithSeed(t, files)), "RouteMetric=1024", "UseDNS=yes", "notes: .*before release 0.4.0",
 		"Gateway=192.0.2.2\n.*\nMetric=210$", "Gateway=2001:db8::1\n.*\nMetric=1$", nothingLost)
 	requireMatches(t, prepared(t, withSeed(t, files, 2)), "RouteMetric=100$", "UseDNS=no")
 }

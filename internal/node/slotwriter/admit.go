@@ -160,12 +160,12 @@ func (w Writer) findsCredentials(o *Offer) error {
 		return nil
 	}
 	if _, err := os.Lstat(w.path(source.MovedPath)); err == nil {
-		return hints.With(errors.New("the image is of an earlier release, which needs the secrets that this node has moved out of its seed"),
-			"bake the image with this release, or "+replaceHint)
+		return hints.With(errors.New("the image is from a release before 0.4.0, which needs the secrets that this node has moved out of its seed"),
+			"bake the image with release 0.4.0 or later, or "+replaceHint)
 	}
 	if _, err := os.Lstat(w.path(credential.NamesPath)); err == nil {
-		return hints.With(errors.New("the image is of an earlier release, which would ignore the credentials that an admin has changed"),
-			"bake the image with this release, or run imagebuild node reload --restore-credential first")
+		return hints.With(errors.New("the image is from a release before 0.4.0, which would ignore the credentials that an admin has changed"),
+			"bake the image with release 0.4.0 or later, or run imagebuild node reload --restore-credential first")
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func (n Node) checkOutbound() error {
 		return nil
 	}
 	return hints.With(errors.New("this host's firewall supports neither the proxy block nor names and ports in egress"),
-		"bake the image or harden the host again with this release")
+		"bake the image or harden the host again with release 0.3.0 or later")
 }
 
 func (n Node) checkOperator() error {

@@ -139,7 +139,7 @@ func quote(ctx context.Context, node *nodeclient.Pinned) (*attest.Document, appr
 func call[R any](ctx context.Context, node *nodeclient.Pinned, operation string, parameters any) (R, error) {
 	result, err := nodeclient.Call[R](ctx, node.Node, operation, parameters, nodeclient.Options{})
 	if err != nil && operator.ErrorOf(err).Code == operator.Unknown {
-		return result, operator.Errorf(operator.Unknown, "upgrade the node first", "the node runs an earlier release, which cannot be vetted")
+		return result, operator.Errorf(operator.Unknown, "upgrade the node first", "the node runs a release before 0.4.0, which cannot be vetted")
 	}
 	return result, err
 }

@@ -81,7 +81,7 @@ func TestSomeChecksCannotBeWaived(t *testing.T) {
 				return m.Quote(ctx, nonce, attest.Binding("another key"))
 			}
 		},
-		"earlier release": func(m *machine) {
+		"before 0.4.0": func(m *machine) {
 			m.node.Quote = func(context.Context, attest.Hex, []byte) ([]byte, error) {
 				return nil, operator.Errorf(operator.Unknown, "", "this node has no such operation")
 			}

@@ -101,7 +101,7 @@ func explain(err error) error {
 	if code := operator.ErrorOf(err).Code; code != operator.Unknown && code != operator.Unavailable {
 		return err
 	}
-	return hints.With(fmt.Errorf("the node seems to be of an earlier release, which hands out no archives: %s", operator.ErrorOf(err).Message),
+	return hints.With(fmt.Errorf("the node seems to run a release before 0.4.0, which hands out no archives: %s", operator.ErrorOf(err).Message),
 		"roll out a current image; until then, imagebuild snapshot fetch --node-config FILE reads an object store directly")
 }
 

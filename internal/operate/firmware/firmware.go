@@ -38,7 +38,7 @@ func Find(ctx context.Context, n *nodeclient.Node) (*Target, error) {
 		return nil, err
 	}
 	if status.Binding == nil {
-		return nil, hints.With(errors.New("the node's data is not encrypted, or its image is from an earlier release"),
+		return nil, hints.With(errors.New("the node's data is not encrypted, or its image is from a release before 0.4.0"),
 			"an encrypted node needs a current image before its firmware changes: see docs/guides/firmware.md")
 	}
 	return &Target{Recipient: holder.Recipient{Pinned: pinned, Status: status}}, nil

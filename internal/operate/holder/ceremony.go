@@ -75,7 +75,7 @@ func (h *Holder) Connect(ctx context.Context, purpose keyshares.Purpose) (*Conne
 		m.Seal, err = readSeal(ctx, m.Active.Node, messages.SealParameters{Data: true})
 	}
 	if isEarlierRelease(err) {
-		err = hints.With(errors.New("the active node's image is of an earlier release"),
+		err = hints.With(errors.New("the active node's image is from a release before 0.4.0"),
 			"upgrade the nodes, or use the server's own command: docs/guides/key-holders.md#an-existing-cluster")
 	}
 	if err != nil {

@@ -107,7 +107,7 @@ func (m *Connection) announce(ctx context.Context, a raftdata.Announcement) erro
 		switch {
 		case err == nil, !serves:
 		case isEarlierRelease(err):
-			m.say("warning: %s is of an earlier release, and would not notice a torn rekey", member.Node.Address)
+			m.say("warning: %s runs a release before 0.5.0, and would not notice a torn rekey", member.Node.Address)
 		default:
 			return hints.With(fmt.Errorf("your proof is the last one, and was not used, because %s cannot prepare for it: %s",
 				member.Node.Address, operator.ErrorOf(err).Message), "run the command again; imagebuild node status shows that node's disks")

@@ -32,11 +32,11 @@ func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
 	r.direct = vault.New(vault.Options{Address: address, Transport: transport, Timeout: time.Minute})
 	u, err := keyshares.ReadUnsealing(ctx, r.direct)
 	if err != nil {
-		return seal, hints.With(fmt.Errorf("the node's image is of an earlier release, and %w", err),
+		return seal, hints.With(fmt.Errorf("the node's image is from a release before 0.4.0, and %w", err),
 			"run the command on a machine that is among the node's firewall.api_clients")
 	}
 	seal = messages.SealOf(u)
-	seal.DataProblem = "its image is of an earlier release"
+	seal.DataProblem = "its image is from a release before 0.4.0"
 	return seal, nil
 }
 

@@ -227,7 +227,7 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 		var err error
 		seal, err = readSeal(ctx, u.active, messages.SealParameters{Data: true})
 		if isEarlierRelease(err) {
-			seal.DataProblem = "the active node's image is of an earlier release"
+			seal.DataProblem = "the active node's image is from a release before 0.4.0"
 		} else if err != nil {
 			return raftdata.Keys{}, fmt.Errorf("ask the active node which shares it requires: %w", err)
 		}

@@ -112,7 +112,7 @@ func signCredentials(m Member, request credential.Request) (credential.Request, 
 	}
 	if m.Result.Credentials == nil {
 		return request, operator.Errorf(operator.Refused, "upgrade the node first, or change the credential at its source",
-			"the node is of an earlier release, whose credentials cannot be changed")
+			"the node runs a release before 0.4.0, whose credentials cannot be changed")
 	}
 	request.Vouchers = map[string]*configsig.Voucher{}
 	for name, value := range request.Values {

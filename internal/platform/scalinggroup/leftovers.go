@@ -39,7 +39,7 @@ func (p *teardown) leftovers(ctx context.Context) ([]platform.Leftover, error) {
 		add(true, "The published images: %s", strings.Join(images, ", "))
 	}
 	if p.mayHaveUnrecordedImages() {
-		add(true, "Any image that an earlier release has published, because it has recorded only the last one.")
+		add(true, "Any image that release 0.4.0 has published, because it has recorded only the last one.")
 	}
 	if others := all.where(func(r resource) bool { return !r.isOwn() }); len(others) > 0 {
 		add(true, "Your own resources in Terraform's state: %s", strings.Join(others.addresses(), ", "))

@@ -141,7 +141,7 @@ var evidenceCases = map[string]struct {
 		m := s.addBackup(usualBackup())
 		m.Keys = raftdata.Keys{}
 		s.write("backups/"+m.Archive+".json", must.Get(json.Marshal(m)))
-	}, "", "shares", "earlier release", ""},
+	}, "", "shares", "before 0.5.0", ""},
 	"no snapshot block": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups = nil }) }, "backup", "backup", "snapshot block", ""},
 	"bucket": {func(s *served) {
 		s.remove("backups/*.age")

@@ -102,7 +102,7 @@ func (r *reloading) describeCredentials(ctx context.Context) {
 		r.warnings = append(r.warnings, "a reboot loses the change until the node has created its encrypted partitions")
 	}
 	if slots := (slot.Node{Root: r.Root}); slots.CheckAlone() != nil {
-		r.warnings = append(r.warnings, "an upgrade has not ended, and an image of an earlier release would use the source's values")
+		r.warnings = append(r.warnings, "an upgrade has not ended, and an image of a release before 0.4.0 would use the source's values")
 	}
 }
 

@@ -301,7 +301,7 @@ func TestCredentialsNeedAnAdminAKnownNameAndThisRelease(t *testing.T) {
 	}{
 		"only an admin may change credentials": {operator.Operator, false, token},
 		"only an admin":                        {operator.Operator, false, credential.Request{Restore: []string{node.CredentialOperatorCA}}},
-		"of an earlier release":                {operator.Admin, true, token},
+		"runs a release before 0.4.0":          {operator.Admin, true, token},
 		"no credential has the name":           {operator.Admin, false, credential.Request{Restore: []string{node.CredentialToken + "=hush"}}},
 		"given twice":                          {operator.Admin, false, credential.Request{Values: token.Values, Restore: token.Values.Names()}},
 	} {

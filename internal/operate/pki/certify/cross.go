@@ -28,8 +28,8 @@ func CheckRelease(name string, status operator.NodeStatus) error {
 	if status.Image.FeatureLevel.Has(feature.CrossChain) {
 		return nil
 	}
-	return hints.With(fmt.Errorf("%s runs an earlier release, which cannot serve the company's CA", name),
-		"upgrade all nodes to an image of this release")
+	return hints.With(fmt.Errorf("%s runs a release before 0.5.0, which cannot serve the company's CA", name),
+		"upgrade all nodes to an image of release 0.5.0 or later")
 }
 
 // withCross returns a signer that gives out another chain than its root CA's.

@@ -60,7 +60,7 @@ func testCompanyChain(s *site, m *machine) {
 	c := newCompany(s.t)
 	first := s.answer(c, certtest.Today())
 	m.setLevel(0)
-	wantError(s.t, must.Get(s.Plan(s.t.Context(), s.selection())).Cross.Err, "earlier release")
+	wantError(s.t, must.Get(s.Plan(s.t.Context(), s.selection())).Cross.Err, "before 0.5.0")
 	s.wantSteps("")
 	m.setLevel(feature.Current)
 

@@ -75,7 +75,7 @@ func (s *imageCluster) checkSuitable() error {
 	access := s.site.Access()
 	switch {
 	case access.Operators.CA == nil:
-		return hints.With(errors.New("the image has no operator's API"), "bake it again with this release")
+		return hints.With(errors.New("the image has no operator's API"), "bake it again with release 0.3.0 or later")
 	case len(access.Hosts) < leastNodes:
 		return hints.With(errTooSmall, "`imagebuild lab up --nodes 3`")
 	}

@@ -28,6 +28,6 @@ func checkUnderstood(verb Verb, last Reply) error {
 	if last.Done || slices.Contains([]Verb{Status, Start, Kill, Down}, verb) {
 		return nil
 	}
-	return hints.With(errors.New("an earlier release has started the lab, and cannot do this"),
+	return hints.With(errors.New("a release before 0.5.0 has started the lab, and cannot do this"),
 		"restart the lab with `imagebuild lab kill DIR` and `imagebuild up DIR`")
 }
