@@ -18,7 +18,8 @@ const usage = `usage: tools/slow COMMAND [-suite NAME | -area NAME]
   tests                    print the tests
   tools                    print what tools/build must get first
   run [-again] GO-TEST...  run that command for the tests that have not passed on this commit
-  table                    print the recorded results as Markdown`
+  table                    print the recorded results as Markdown
+  page                     write them into ` + testedPage
 
 type usageError struct{ error }
 
@@ -75,14 +76,16 @@ func execute(ctx context.Context, out io.Writer, args []string) error {
 	case "tests":
 		lines = chosen.tests()
 	case "table":
-		return printTable(out, all)
+		return printTable(out, all, nil)
+	case "page":
+		return writePage(all)
 	case "run":
 		r := runner{out: out, goTest: flags.Args(), again: *again, isArea: *area != ""}
 		err := r.runAll(ctx, chosen)
 		if r.isArea {
 			return err
 		}
-		return errors.Join(err, printTable(out, all))
+		return errors.Join(err, printTable(out, all, nil))
 	default:
 		return usageError{errors.New(usage)}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -67,16 +68,19 @@ func (r record) count(verdict testrun.Verdict) (n int) {
 	return n
 }
 
-func printTable(out io.Writer, all suites) error {
-	fmt.Fprintln(out, "| Suite | Commit | Server | Date | Result | Tests passed | With skips | Runs | Minutes |")
-	fmt.Fprintln(out, "|---|---|---|---|---|---|---|---|---|")
+const tableHeader = "| Suite | Commit | Server | Date | Result | Tests passed | With skips | Runs | Minutes |\n" +
+	"|---|---|---|---|---|---|---|---|---|\n"
+
+// printTable prints a row for each suite. A suite without a record gets its row from earlierRows, if it has one there.
+func printTable(out io.Writer, all suites, earlierRows map[string]string) error {
+	fmt.Fprint(out, tableHeader)
 	for _, s := range all {
 		r, err := readRecord(s.name)
 		if err != nil {
 			return err
 		}
 		if r.Runs == 0 {
-			fmt.Fprintf(out, "| %s | | | | not run | | | | |\n", s.name)
+			fmt.Fprint(out, cmp.Or(earlierRows[s.name], "| "+s.name+" | | | | not run | | | | |\n"))
 			continue
 		}
 		fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %d of %d | %d | %d | %.1f |\n", s.name, r.Subject.revision(), r.Subject.Server,
