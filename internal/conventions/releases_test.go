@@ -15,5 +15,5 @@ func TestManualTablesOfTestedReleases(t *testing.T) {
 	for _, id := range []string{"vault", "openbao"} {
 		table += docstest.Row(must.Get(server.Find(id)).Name, strings.Join(release.Tested[id], ", "))
 	}
-	docstest.Regions{"tested": table}.Check(t, "server-releases", *update)
+	docstest.Regions{"tested": table}.Check(t, "compatibility", *update)
 }

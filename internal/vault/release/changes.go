@@ -24,7 +24,7 @@ var (
 		"The image must contain the seal's plugin."}
 )
 
-// Changes is the table, by product and release. docs/reference/server-releases.md shows it.
+// Changes is the table, by product and release. docs/reference/compatibility.md shows it.
 var Changes = []Change{
 	{"vault", Version{1, 20, 0},
 		"Raft storage requires an explicit `disable_mlock`.",

@@ -54,18 +54,18 @@ func TestCovered(t *testing.T) {
 }
 
 func TestDocument(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/server-releases.md")
+	page, err := os.ReadFile("../../../docs/reference/compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	limit := fmt.Sprintf("A newer release than Vault %d.%d or OpenBao %d.%d works like those", newest("vault").Major, newest("vault").Minor, newest("openbao").Major, newest("openbao").Minor)
 	if !strings.Contains(string(page), limit) {
-		t.Errorf("docs/reference/server-releases.md lacks %q", limit)
+		t.Errorf("docs/reference/compatibility.md lacks %q", limit)
 	}
 	for _, c := range Changes {
 		row := fmt.Sprintf("| %s %s | %s | %s |", map[string]string{"vault": "Vault", "openbao": "OpenBao"}[c.Product], strings.TrimSuffix(c.Since.String(), ".0"), c.What, c.Here)
 		if !strings.Contains(string(page), row+"\n") {
-			t.Errorf("docs/reference/server-releases.md lacks the row\n%s", row)
+			t.Errorf("docs/reference/compatibility.md lacks the row\n%s", row)
 		}
 	}
 }

@@ -3,7 +3,7 @@ package release
 import "slices"
 
 // Tested lists the releases with which an image was baked and booted, by product and oldest first.
-// docs/reference/server-releases.md shows it.
+// docs/reference/compatibility.md shows it.
 var Tested = map[string][]string{
 	"vault":   {"1.20.4", "1.21.1", "2.0.1"},
 	"openbao": {"2.5.5", "2.6.2"},
