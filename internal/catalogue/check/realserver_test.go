@@ -23,10 +23,10 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	acl "github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
-	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -147,12 +147,6 @@ func expectFailures(t *testing.T, r *check.Report, ids ...string) {
 	}
 }
 
-// agentPolicy is the policy that the documentation tells operators to write.
-func agentPolicy(t *testing.T) string {
-	t.Helper()
-	return docstest.Code(t, "../../../docs/reference/agent-token.md", "# strongroom-agent:")
-}
-
 func TestRealServerAsAMember(t *testing.T) {
 	b := checktest.Compile(t, checktest.Profile())
 	s := startVault(t, b)
@@ -205,7 +199,7 @@ func TestRealServerAsAMember(t *testing.T) {
 		must.NoError(t, err)
 	}
 	autopilot(true, 3, "24h")
-	must.NoError(t, sys.PutPolicy("strongroom-agent", agentPolicy(t)))
+	must.NoError(t, sys.PutPolicy("strongroom-agent", acl.AgentText))
 	must.NoError(t, sys.PutPolicy("admin", `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`))
 	create := func(policy string) string {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	server "github.com/strongroom/strongroom/internal/vault"
@@ -49,8 +50,8 @@ func TestNamespacesOfOpenBao(t *testing.T) {
 	}
 	write("", "sys/namespaces/locked", map[string]any{}, nil)
 	write("", "sys/namespaces/api-lock/lock/locked", map[string]any{}, nil)
-	others := documented(t, "reference/agent-token.md", `path "sys/namespaces"`)
-	policy := documented(t, "reference/agent-token.md", "# strongroom-agent:") + others + strings.ReplaceAll(others, `"+/`, `"+/+/`)
+	others := documented(t, "reference/policies.md", `path "sys/namespaces"`)
+	policy := policies.AgentText + others + strings.ReplaceAll(others, `"+/`, `"+/+/`)
 	write("", "sys/policies/acl/agent", map[string]any{"policy": policy}, nil)
 	var agent struct {
 		Auth struct {

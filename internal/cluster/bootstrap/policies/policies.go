@@ -1,4 +1,4 @@
-// Package policies contains the ACL policies of a cluster. The manual quotes their files (make generate).
+// Package policies contains the ACL policies of a cluster. The manual links to their files.
 package policies
 
 import (

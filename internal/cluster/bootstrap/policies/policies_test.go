@@ -16,14 +16,20 @@ var update = flag.Bool("update", false, "write the policy files into the pages t
 // quote matches a block of code that begins like a policy file, with a comment that names the policy.
 var quote = regexp.MustCompile("(?ms)^(```hcl[ a-z]*\n)# (strongroom-[a-z-]+):.*?^```$")
 
-// Each block of the manual that begins with the first line of a policy file is that file, and each file is quoted somewhere.
+// Each block of the manual that begins with the first line of a policy file is that file, and a page quotes or links
+// each file.
 func TestManualQuotesPolicies(t *testing.T) {
 	const root = "../../../.."
-	files, quoted := map[string]string{}, map[string]bool{}
+	files, documented := map[string]string{}, map[string]bool{}
 	for _, p := range For("cert") {
 		files[p.Name] = p.Text
 	}
 	for _, page := range docstest.Pages(t, root) {
+		for name := range files {
+			if strings.Contains(page.Text, "/policies/"+name+".hcl)") {
+				documented[name] = true
+			}
+		}
 		want := quote.ReplaceAllStringFunc(page.Text, func(block string) string {
 			parts := quote.FindStringSubmatch(block)
 			fence, name := parts[1], parts[2]
@@ -31,7 +37,7 @@ func TestManualQuotesPolicies(t *testing.T) {
 				t.Errorf("%s quotes the policy %s, which has no file", page.Name, name)
 				return block
 			}
-			quoted[name] = true
+			documented[name] = true
 			return fence + files[name] + "```"
 		})
 		switch {
@@ -45,8 +51,8 @@ func TestManualQuotesPolicies(t *testing.T) {
 		}
 	}
 	for name, text := range files {
-		if !strings.HasPrefix(text, "# "+name+":") || !quoted[name] {
-			t.Errorf("%s.hcl has to begin with \"# %[1]s:\", and a page has to quote it", name)
+		if !strings.HasPrefix(text, "# "+name+":") || !documented[name] {
+			t.Errorf("%s.hcl has to begin with \"# %[1]s:\", and a page has to quote or link it", name)
 		}
 	}
 }
