@@ -9,10 +9,10 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/reference/inventory.md")
+var update = flag.Bool("update", false, "write the tables of docs/reference/directory.md")
 
 func TestManualTables(t *testing.T) {
 	schema := hclfile.SchemaOf(reflect.TypeFor[Inventory](), hclfile.Vocabulary{Formats: formats(".")})
 	keys := docstest.Keys[Inventory]("rack", schema)
-	docstest.Tables(t, "inventory", docstest.KeyColumns, keys).Check(t, "inventory", *update)
+	docstest.Tables(t, "inventory", docstest.KeyColumns, keys).Check(t, "directory", *update)
 }

@@ -22,10 +22,22 @@ type manual struct {
 
 var flagName = regexp.MustCompile(`\B--?[a-z][a-z-]*`)
 
-// readManual reads the start pages, and further ones.
+// everydayPages take a cluster from its start to a restore.
+var everydayPages = []string{
+	"docs/start/production.md",
+	"docs/start/keep.md",
+	"docs/operate/upgrade.md",
+	"docs/operate/machines.md",
+	"docs/operate/backups.md",
+	"docs/operate/key-holders.md",
+	"docs/emergencies/power-cut.md",
+	"docs/emergencies/restore.md",
+}
+
+// readManual reads the everyday pages, and further ones.
 func readManual(t testing.TB, further ...string) manual {
 	var m manual
-	for _, name := range append(further, "docs/start/rack.md", "docs/start/keep.md") {
+	for _, name := range slices.Concat(everydayPages, further) {
 		page := docstest.Page{Name: name, Text: string(must.Get(os.ReadFile(filepath.Join(tooltest.Root(t), name))))}
 		m.flags = append(m.flags, flagName.FindAllString(page.Text, -1)...)
 		for _, program := range []string{"imagebuild", "vault"} {
@@ -45,17 +57,17 @@ func withoutFlags(line string) string {
 // check returns an error unless the pages show a command, and name each of its flags.
 func (m manual) check(line string) error {
 	if command := withoutFlags(line); !slices.Contains(m.commands, command) {
-		return fmt.Errorf("the start pages do not show the command %q", command)
+		return fmt.Errorf("the pages do not show the command %q", command)
 	}
 	for word := range strings.FieldsSeq(line) {
 		if strings.HasPrefix(word, "-") && !slices.Contains(m.flags, flagName.FindString(word)) {
-			return fmt.Errorf("the start pages do not name the flag %s", word)
+			return fmt.Errorf("the pages do not name the flag %s", word)
 		}
 	}
 	return nil
 }
 
-func TestPeopleKnowOnlyTheStartPages(t *testing.T) {
+func TestPeopleKnowOnlyTheEverydayPages(t *testing.T) {
 	m := readManual(t)
 	must.NoError(t, m.check(up))
 	for _, line := range []string{"imagebuild rack up", "imagebuild up prod --context-file other"} {

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
-// TestLabInContainersKeepsItsSecret runs the commands of docs/start/lab.md and docs/start/keep.md. Root runs those that
+// TestLabInContainersKeepsItsSecret runs the commands of docs/start/lab.md and docs/operate. Root runs those that
 // bake, because it has the cache. An ordinary account runs the others.
 func TestLabInContainersKeepsItsSecret(t *testing.T) {
 	u := newUser(t, emptyDisk(t), "--platform container")
@@ -51,7 +51,7 @@ func TestLabInContainersKeepsItsSecret(t *testing.T) {
 	u.types(getSecret, "example")
 }
 
-// injectFaults runs the commands of docs/guides/lab-commands.md that need no boot.
+// injectFaults runs the commands of docs/start/lab.md#cause-failures that need no boot.
 func (u *user) injectFaults() {
 	u.types("cd try; imagebuild lab status", "leader", "cluster healthy, failure tolerance 1")
 	u.types(`eval "$(imagebuild lab env try)"; vault kv get -field=password secret/first`, "example")

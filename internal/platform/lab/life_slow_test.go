@@ -4,7 +4,7 @@ package lab
 
 import "testing"
 
-// TestLabOfOneMachineKeepsItsSecret runs the commands of docs/start/lab.md and docs/start/keep.md.
+// TestLabOfOneMachineKeepsItsSecret runs the commands of docs/start/lab.md and docs/operate.
 func TestLabOfOneMachineKeepsItsSecret(t *testing.T) {
 	u := newUser(t, t.TempDir(), "--platform lab --nodes 1")
 	u.start()
