@@ -49,9 +49,9 @@ func TestScanExitCodes(t *testing.T) {
 const releasedSBOMs = "../../internal/image/sbom/testdata/released/"
 
 func TestNightlyJobOfTheManualFailsOnlyIfItsUserCanAct(t *testing.T) {
-	page := string(must.Get(os.ReadFile("../../docs/guides/vulnerabilities.md")))
+	page := string(must.Get(os.ReadFile("../../docs/operate/image.md")))
 	_, section, _ := strings.Cut(page, "## Scan every night")
-	_, command, _ := strings.Cut(section, "    imagebuild ")
+	_, command, _ := strings.Cut(section, "\nimagebuild ")
 	command, _, _ = strings.Cut(command, "\n")
 	advisories := []scantest.Advisory{{ID: "CVE-2099-0001", Ecosystem: "Bitnami", Package: "vault", Fixed: "2.0.4"}}
 	for i := range 100 {
@@ -59,7 +59,7 @@ func TestNightlyJobOfTheManualFailsOnlyIfItsUserCanAct(t *testing.T) {
 			scantest.Advisory{ID: fmt.Sprint("CVE-2099-1", i), Ecosystem: "Debian:13", Package: "linux"},
 			scantest.Advisory{ID: fmt.Sprint("CVE-2099-2", i), Ecosystem: "Go", Package: "stdlib", Fixed: "1.99.0"})
 	}
-	command = strings.NewReplacer("out/image", releasedSBOMs, "feeds", scantest.Feed(t, advisories...)).Replace(command)
+	command = strings.NewReplacer("prod/out/feeds", scantest.Feed(t, advisories...), "prod/", releasedSBOMs).Replace(command)
 	update := scantest.Feed(t, scantest.Advisory{ID: "CVE-2099-0002", Ecosystem: "Debian:13", Package: "openssl", Fixed: "9-1"})
 	open := scantest.Feed(t, scantest.Advisory{ID: "CVE-2099-0003", Ecosystem: "Go", Package: "github.com/hashicorp/vault"})
 	for more, want := range map[string]int{"2.0.4": 0, "2.0.1": 1, "2.0.4 --feed " + update: 1, "2.0.4 --feed " + open: 1} {

@@ -131,14 +131,14 @@ func (b *balanced) voters(t *testing.T) (n int) {
 // balance starts HAProxy as the documentation has it; addresses and pace are the test's.
 func balance(t *testing.T, haproxy string, ca *certtest.CA, nodes []*balanced) (all, active string) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guides/load-balancer.md")
+	text, err := os.ReadFile("../../docs/operate/network.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, config, found := strings.Cut(string(text), "```haproxy\n")
 	config, _, _ = strings.Cut(config, "```")
 	if !found {
-		t.Fatal("docs/guides/load-balancer.md has no configuration")
+		t.Fatal("docs/operate/network.md has no configuration")
 	}
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "ca.pem"), ca.PEM, 0o600); err != nil {

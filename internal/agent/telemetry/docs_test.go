@@ -21,7 +21,7 @@ func documentation(t *testing.T, page string) string {
 }
 
 func TestMessageIDsAreDocumented(t *testing.T) {
-	logs := documentation(t, "reference/journal.md")
+	logs := documentation(t, "operate/logs.md")
 	for _, id := range []string{telemetry.MessageControl, telemetry.MessageVerdict, telemetry.MessageJoin, telemetry.MessageRoot, telemetry.MessageRetire} {
 		if !strings.Contains(logs, id) {
 			t.Errorf("message id %s is not documented", id)
@@ -36,7 +36,7 @@ func TestPrometheusExamples(t *testing.T) {
 		t.Skip("needs Debian's package prometheus (make deps)")
 	}
 	checked := 0
-	for i, block := range strings.Split(documentation(t, "guides/monitoring.md"), "```") {
+	for i, block := range strings.Split(documentation(t, "operate/monitoring.md"), "```") {
 		block, ok := strings.CutPrefix(block, "yaml\n")
 		if i%2 == 0 || !ok {
 			continue

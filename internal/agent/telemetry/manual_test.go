@@ -14,9 +14,17 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-var update = flag.Bool("update", false, "write the tables of metrics.md and alerts.md in docs/reference")
+var update = flag.Bool("update", false, "write the tables of docs/reference/metrics.md")
 
-func TestManualTablesOfMetrics(t *testing.T) {
+func TestManualTablesOfMetricsAndAlerts(t *testing.T) {
+	regions := metricTables(t)
+	for name, table := range alertTables(t) {
+		regions["alerts "+name] = table
+	}
+	regions.Check(t, "metrics", *update)
+}
+
+func metricTables(t *testing.T) docstest.Regions {
 	var metrics []docstest.Item
 	for _, family := range must.Get(telemetry.Gatherer(everything()).Gather()) {
 		if strings.HasPrefix(family.GetName(), "process_") {
@@ -31,10 +39,10 @@ func TestManualTablesOfMetrics(t *testing.T) {
 		facts := []string{strings.ToLower(family.GetType().String()), docstest.Quoted(slices.Sorted(maps.Keys(labels))...)}
 		metrics = append(metrics, docstest.Item{Name: family.GetName(), Facts: facts, Help: family.GetHelp()})
 	}
-	docstest.Tables(t, "metrics", []string{"Metric", "Type", "Labels", "Meaning"}, metrics).Check(t, "metrics", *update)
+	return docstest.Tables(t, "metrics", []string{"Metric", "Type", "Labels", "Meaning"}, metrics)
 }
 
-func TestManualTablesOfAlerts(t *testing.T) {
+func alertTables(t *testing.T) docstest.Regions {
 	var file struct {
 		Groups []struct {
 			Rules []struct {
@@ -53,5 +61,5 @@ func TestManualTablesOfAlerts(t *testing.T) {
 			}
 		}
 	}
-	docstest.Tables(t, "alerts", []string{"Alert", "Severity", "After", "Condition"}, alerts).Check(t, "alerts", *update)
+	return docstest.Tables(t, "alerts", []string{"Alert", "Severity", "After", "Condition"}, alerts)
 }

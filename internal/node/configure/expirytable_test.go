@@ -57,10 +57,10 @@ func TestEveryReferenceIsListedOrExempt(t *testing.T) {
 			t.Errorf("%s is no reference of node.hcl", key)
 		}
 	}
-	manual := string(must.Get(os.ReadFile("../../../docs/reference/expiry.md")))
+	manual := string(must.Get(os.ReadFile("../../../docs/reference/metrics.md")))
 	for key := range datedKeys {
 		if !strings.Contains(manual, "`"+key+"`") {
-			t.Errorf("docs/reference/expiry.md does not name %s", key)
+			t.Errorf("docs/reference/metrics.md does not name %s", key)
 		}
 	}
 }
