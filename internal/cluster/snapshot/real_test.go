@@ -95,20 +95,15 @@ func (v *vault) source(token string) *cluster.Source {
 	return cluster.NewSource(v.url(), v.name+".example.net", string(v.w.ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(token)), nil, nil))
 }
 
-// limited makes a token with the policy of docs/reference/backups.md.
+// limited makes a token with the policy strongroom-snapshot.
 func (v *vault) limited(root string) string {
 	t := v.w.t
 	c := v.client(root)
-	text, err := os.ReadFile("../../../docs/reference/backups.md")
+	policy, err := os.ReadFile("../bootstrap/policies/strongroom-snapshot.hcl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, policy, found := strings.Cut(string(text), "```hcl policy\n")
-	policy, _, _ = strings.Cut(policy, "```")
-	if !found {
-		t.Fatal("docs/reference/backups.md has no policy")
-	}
-	if err := c.Sys().PutPolicy("strongroom-snapshot", policy); err != nil {
+	if err := c.Sys().PutPolicy("strongroom-snapshot", string(policy)); err != nil {
 		t.Fatal(err)
 	}
 	made, err := c.Auth().Token().Create(&api.TokenCreateRequest{Policies: []string{"strongroom-snapshot"}, NoDefaultPolicy: true, TTL: "1h"})

@@ -92,8 +92,8 @@ func (s *story) losePowerAlone() {
 }
 
 func (s *story) restartAlone() {
-	s.manual = readManual(s.t, "docs/guides/self-unseal.md", "docs/guides/change-node.md")
-	if shown := s.alice.logsIn().does("imagebuild node restart --all --yes"); strings.Contains(shown, "holders") {
+	s.manual = readManual(s.t, "docs/operate/seals.md")
+	if shown := s.alice.logsIn().does("imagebuild node restart prod --all --yes"); strings.Contains(shown, "holders") {
 		s.t.Fatal("the restart has asked for key holders")
 	}
 }
@@ -115,7 +115,7 @@ func (s *story) sealOnPurpose() {
 }
 
 func (s *story) forget() {
-	s.bob.logsIn().does("imagebuild shares forget --yes --node "+s.address(1), "remembers no share")
+	s.bob.logsIn().does("imagebuild shares forget prod --yes --node "+s.address(1), "remembers no share")
 	s.needsHoldersAfterPowerCut("must unseal prod-2.", "must enrol prod-2.")
 }
 
