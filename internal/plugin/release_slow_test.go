@@ -80,7 +80,7 @@ func TestBakeFromRelease(t *testing.T) {
 	dist, dir := makeRelease(t), t.TempDir()
 	var template string
 	for _, p := range docstest.Pages(t, "../..") {
-		if p.Name != "docs/guides/packer.md" {
+		if p.Name != "docs/standalone/packer.md" {
 			continue
 		}
 		for _, b := range p.Blocks() {
@@ -108,7 +108,7 @@ func TestBakeFromRelease(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if got := plugintest.Manifest(t, filepath.Join(dir, "output-vault")); got.RootHash == "" {
+	if got := plugintest.Manifest(t, filepath.Join(dir, "out", "image")); got.RootHash == "" {
 		t.Errorf("the manifest has no root hash: %+v", got)
 	}
 }

@@ -40,14 +40,14 @@ func TestDistributionsAreComplete(t *testing.T) {
 
 // The documentation knows every distribution, and what its boot loader is told.
 func TestDistributionsAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/guides/harden-host.md")
+	text, err := os.ReadFile("../../../docs/existing/harden.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range distribution.All() {
 		for _, want := range []string{"`" + d.ID + "`", d.Boot.Command[0], d.Boot.DropIn} {
 			if !strings.Contains(string(text), want) {
-				t.Errorf("%s: docs/guides/harden-host.md lacks %s", d.ID, want)
+				t.Errorf("%s: docs/existing/harden.md lacks %s", d.ID, want)
 			}
 		}
 	}

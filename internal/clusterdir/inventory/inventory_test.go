@@ -127,11 +127,11 @@ func TestPasswordsAreReadFromTheirReferences(t *testing.T) {
 }
 
 func TestTheInventoryOfTheManualIsValid(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/rack-commands.md")
+	page, err := os.ReadFile("../../../docs/standalone/metal.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	example := regexp.MustCompile("(?s)```hcl\n(# rack.hcl.*?)```").FindSubmatch(page)
+	example := regexp.MustCompile("(?s)```hcl\n *(# rack.hcl.*?)```").FindSubmatch(page)
 	if example == nil {
 		t.Fatal("the page has no inventory")
 	}

@@ -28,7 +28,7 @@ func TestFirstVaultNeedsNoKeyForItsNodes(t *testing.T) {
 	c := newCluster(t, programs, "8200")
 	directory := t.TempDir()
 	code := func(containing string) string {
-		return strings.ReplaceAll(docstest.Code(t, "../../../docs/guides/first-vault.md", containing), "10.0.1.", world.Subnet)
+		return strings.ReplaceAll(docstest.Code(t, "../../../docs/standalone/cluster.md", containing), "10.0.1.", world.Subnet)
 	}
 	follow := func(commands string) {
 		const prelude = `set -e; cd "$1"; export HOME="$1" STRONGROOM_CONTEXT_FILE="$1/contexts.yaml"; programs=$2 server=$3
@@ -42,7 +42,7 @@ imagebuild() { echo yes | "$programs/imagebuild" "$@" >>output 2>&1 || { cat out
 	follow(code("create-ca") + code("certificate issue"))
 	c.ca = read("ca/ca.pem")
 	for n, machine := range c.nodes {
-		config := strings.Replace(code(`issuer "cluster"`), hostName(1), hostName(n), 2) + world.SealBlock
+		config := strings.Replace(code("cluster_peers"), hostName(1), hostName(n), 2) + code(`issuer "cluster"`) + world.SealBlock
 		if n == 1 {
 			config += c.bootstrap("*." + clusterName)
 		}

@@ -25,11 +25,12 @@ func TestFirstVaultBecomesItsOwnIssuer(t *testing.T) {
 	}
 	c, directory := newCluster(t, programs, "8200"), t.TempDir()
 	code := func(containing string) string {
-		if containing == "pki/config/acme" { // The page refers to this step of another page.
-			step := docstest.Code(t, "../../../docs/guides/issuers.md", containing)
-			return strings.ReplaceAll(step, "pki.example.net", hostName(1))
+		page := "../../../docs/standalone/cluster.md"
+		switch containing {
+		case "Vault root CA", "issue() {", "issue me": // The page links to these steps of another page.
+			page = "../../../docs/standalone/cloud.md"
 		}
-		return docstest.Code(t, "../../../docs/guides/first-vault.md", containing)
+		return strings.ReplaceAll(docstest.Code(t, page, containing), "pki.example.net", hostName(1))
 	}
 	token := ""
 	follow := func(blocks ...string) {
@@ -49,7 +50,8 @@ vault() { "$VAULT_BINARY" "$@"; }
 		return content
 	}
 	provide := func(n int, more string) {
-		config := strings.Replace(code("acme_servers"), hostName(1), hostName(n), 2)
+		config := strings.Replace(code("cluster_peers"), hostName(1), hostName(n), 2)
+		config = strings.Replace(config, "firewall {", "firewall {\nacme_servers = [\"10.0.1.0/24\"]", 1)
 		config = strings.ReplaceAll(config, "10.0.1.", world.Subnet) + world.SealBlock + more
 		c.nodes[n].Provide(map[string][]byte{
 			node.CredentialConfig: []byte(config), node.CredentialCA: c.ca,
@@ -84,7 +86,7 @@ vault() { "$VAULT_BINARY" "$@"; }
 	}
 
 	token = c.provisioner(c.client(1, "8200", c.trust(hostName(1))))
-	follow("intermediate/generate", "node-certificate", "pki/config/acme", "for node in") // the last renews the fallback
+	follow("intermediate/generate", "pki/config/acme", "for node in") // the last renews the fallback
 	for n := range c.nodes {
 		provide(n, code(`issuer "acme"`))
 	}

@@ -84,8 +84,8 @@ func TestManualUsesOnlyWhatTheExamplesDeclare(t *testing.T) {
 			}
 		}
 	}
-	check("docs/guides/terraform.md", clouds...)
-	check("docs/reference/modules.md", clouds...)
+	check("docs/standalone/cloud.md", clouds...)
+	check("modules/README.md", clouds...)
 	for _, cloud := range clouds {
 		check("modules/"+cloud+"/README.md", cloud)
 	}

@@ -24,7 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
-const firstVault = "../../../docs/guides/first-vault.md"
+const firstVault = "../../../docs/standalone/cloud.md"
 
 // cloudTools stand in for the clouds' command line tools: each copies the file that it is given to the file "stored".
 const cloudTools = `
@@ -141,7 +141,7 @@ func TestFallbackIsUsedOnlyUntilTheIssuerResponds(t *testing.T) {
 	w := workstation{t, t.TempDir()}
 	w.run("Vault root CA", "issue cluster", "create-secret")
 	o := w.instance("AWS", "secretsmanager.eu-central-1.amazonaws.com",
-		"api_addr = \"https://vault.example.net:8200\"\n"+docstest.Code(t, firstVault, `issuer "vault"`))
+		"api_addr = \"https://vault.example.net:8200\"\n"+docstest.Code(t, "../../../docs/standalone/cluster.md", `issuer "vault"`))
 	ca := certtest.NewCA(t, certtest.Today())
 	put(t, o.Root, "etc/ssl/certs/vault-ca.pem", read(t, w.dir, "ca.pem")+string(ca.PEM))
 	away, issued := errors.New("the issuer is sealed"), ""

@@ -250,7 +250,7 @@ func TestOnlyConfigurationIsRead(t *testing.T) {
 			}
 			atAnyPath := strings.HasPrefix(kind, "auth/") && strings.Contains(policy, policyRule("auth/+/"+rule))
 			if rule != "" && !atAnyPath && !strings.Contains(policy, policyRule(kind+"/"+rule)) {
-				t.Errorf("the policy in docs/guides/move.md lacks %s", policyRule(kind+"/"+rule))
+				t.Errorf("the policy in docs/existing/move.md lacks %s", policyRule(kind+"/"+rule))
 			}
 		}
 	}

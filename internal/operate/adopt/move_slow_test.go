@@ -135,7 +135,7 @@ func TestPageMigratesToRaftAndBack(t *testing.T) {
 					t.Fatal(out)
 				}
 				m.save("etc/vault.hcl", plainAddress, plainListener, m.block(`storage "raft"`))
-				if out := m.run(m.block("systemctl start vault") + m.block("list-peers")); !strings.Contains(out, "leader") {
+				if out := m.run(m.block("list-peers")); !strings.Contains(out, "leader") {
 					t.Fatal(out)
 				}
 				m.holds(m.address, map[string]bool{"old": true, "deleted": true})

@@ -154,7 +154,7 @@ func (r readOnly) RoundTrip(request *http.Request) (*http.Response, error) {
 // pageBlock returns the code in a section of docs/guides/move.md that contains a text, from its first line.
 func pageBlock(t *testing.T, section, containing string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/guides/move.md")
+	page, err := os.ReadFile("../../../docs/existing/move.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,6 +165,6 @@ func pageBlock(t *testing.T, section, containing string) string {
 			return code
 		}
 	}
-	t.Fatalf("the section %q of docs/guides/move.md has no code with %q", section, containing)
+	t.Fatalf("the section %q of docs/existing/move.md has no code with %q", section, containing)
 	return ""
 }

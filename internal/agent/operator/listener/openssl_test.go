@@ -4,16 +4,15 @@ import (
 	"crypto/tls"
 	"os"
 	"os/exec"
-	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestCertificateFromTheManualsOpenSSLCommandsIsAccepted(t *testing.T) {
-	_, commands, _ := strings.Cut(string(must.Get(os.ReadFile("../../../../docs/guides/operator-access.md"))), "    openssl req")
-	commands, _, _ = strings.Cut(commands, "    imagebuild")
+	commands := docstest.Code(t, "../../../../docs/standalone/cluster.md", "operator-ca.key")
 	site, n, _ := counting(t)
 	t.Chdir(t.TempDir())
 	for name, content := range map[string][]byte{"operator-ca.crt": site.Operators.Certificate, "operator-ca.key": site.Operators.Key} {
@@ -21,7 +20,7 @@ func TestCertificateFromTheManualsOpenSSLCommandsIsAccepted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if out, err := exec.Command("sh", "-ec", "openssl req"+commands).CombinedOutput(); err != nil {
+	if out, err := exec.Command("sh", "-ec", commands).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	hello, err := rawClient(t, n, new(must.Get(tls.LoadX509KeyPair("alice.crt", "alice.key")))).hello()
