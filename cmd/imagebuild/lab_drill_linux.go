@@ -21,7 +21,7 @@ func newLabDrillCommand() *cobra.Command {
 		Use:   "drill [NAME]",
 		Short: "Stage an emergency in the lab, to practise its runbook",
 		Long: `drill breaks the lab's cluster as the emergency NAME would, says what has happened, and names the procedure in
-docs/guides/emergencies.md. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
+the manual. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
 
 In a directory, you use your own keys. With "lab up", you get what an operator holds: certificates, a key share, and a
 context. Only that lab stages changed-addresses, new-ca and full-disk. Where the procedure needs your cloud or your CA,

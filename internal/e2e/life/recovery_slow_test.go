@@ -21,10 +21,10 @@ func TestPowerCutsAfterARecoveryInContainers(t *testing.T) {
 	})
 }
 
-const recovery = "imagebuild node recover --yes"
+const recovery = "imagebuild node recover prod --yes"
 
 func (s *story) recoverFirstNode() {
-	s.manual = readManual(s.t, "docs/guides/emergencies.md")
+	s.manual = readManual(s.t, "docs/emergencies/lost-quorum.md")
 	s.alice.sharesWith(s.bob, s.carol)
 	shell := s.alice.logsIn()
 	s.writer.pause()

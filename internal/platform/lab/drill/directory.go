@@ -51,7 +51,7 @@ func (c *directoryCluster) checkSuitable() error {
 }
 
 func (c *directoryCluster) instructions(d Drill) (string, error) {
-	return fmt.Sprintf("Follow %s in %s, with the differences that the page lists for a directory.\n", d.Procedure(), c.run.Dir), nil
+	return fmt.Sprintf("Follow %s for the directory %s.\n", d.Procedure(), c.run.Dir), nil
 }
 
 func (c *directoryCluster) endpoint() Endpoint { return c.admin }

@@ -1,5 +1,5 @@
-// Package drill stages the emergencies of docs/guides/emergencies.md in a cluster that exists for practice, and checks that the
-// cluster is whole afterwards. The same drills run in the lab of a directory, in the lab of an image, and in the tests of that page.
+// Package drill stages the emergencies of docs/emergencies in a cluster that exists for practice, and checks that the cluster
+// is whole afterwards. The same drills run in the lab of a directory, in the lab of an image, and in the tests of those pages.
 package drill
 
 import (
@@ -13,7 +13,7 @@ import (
 
 // Drill is one emergency.
 type Drill struct {
-	Name    string `json:"name"` // also the anchor of its procedure
+	Name    string `json:"name"`
 	Summary string `json:"summary"`
 	Steps   []Step `json:"steps,omitempty"`
 }
@@ -52,7 +52,7 @@ const (
 	failedNode          = "a-node-does-not-start"
 )
 
-// All are the drills, in the order of the page.
+// All are the drills.
 var All = []Drill{
 	{lostQuorum, "All members but one are destroyed.", []Step{newMachines}},
 	{changedAddresses, "All nodes start with other addresses and names.", nil},
@@ -73,8 +73,25 @@ func Find(name string) (Drill, error) {
 	return All[i], nil
 }
 
-// Procedure names the section of the manual.
-func (d Drill) Procedure() string { return "docs/guides/emergencies.md#" + d.Name }
+// byHand is the topic for clusters without a directory, such as that of the lab of an image.
+const byHand = "by-hand"
+
+// topics are those of the manual, by the names of the drills.
+var topics = map[string]string{
+	lostQuorum:          "lost-quorum",
+	changedAddresses:    byHand, // The procedure for a directory is another one.
+	lostCluster:         "restore",
+	lostLogins:          "lost-logins",
+	newCA:               byHand,
+	expiredCertificates: "expired-certificates",
+	fullDisk:            "full-disk",
+	failedNode:          "node-down",
+}
+
+// Procedure returns the command that shows the procedure, quoted for a sentence.
+func (d Drill) Procedure() string { return help(topics[d.Name]) }
+
+func help(topic string) string { return "`imagebuild help " + topic + "`" }
 
 // each calls do for some nodes, with their number from 0.
 func each(names []string, do func(i int, name string) error) error {

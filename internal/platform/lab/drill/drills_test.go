@@ -6,8 +6,10 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -19,6 +21,16 @@ func TestEachLabStagesOrRefusesEachDrill(t *testing.T) {
 		}
 		if s := new(directoryCluster).scenarios()[d.Name]; (s.stage == nil) == (s.refusal == nil) {
 			t.Errorf("%s on a directory: %+v", d.Name, s)
+		}
+	}
+}
+
+func TestEachDrillNamesATopicOfTheManual(t *testing.T) {
+	pages := docstest.Pages(t, "../../../..")
+	for _, d := range All {
+		mark := "<!-- topic: " + topics[d.Name] + " -->"
+		if !slices.ContainsFunc(pages, func(p docstest.Page) bool { return strings.Contains(p.Text, mark) }) {
+			t.Errorf("%s: no page contains %s", d.Name, mark)
 		}
 	}
 }

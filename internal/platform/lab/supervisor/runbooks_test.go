@@ -1,7 +1,6 @@
 package supervisor
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,32 +25,25 @@ import (
 
 // step is a block of commands on the page, with the lines that the page says they print.
 type step struct {
-	line     int
 	commands string
 	prints   []string
 }
 
-var labStep = regexp.MustCompile("`(imagebuild lab drill --do [a-z-]+)`")
-
-// procedures reads the sections of the page, by their anchors.
+// procedures reads the page for clusters without a directory, and returns its sections by their anchors.
 func procedures(t *testing.T) map[string][]step {
 	all := map[string][]step{}
-	for _, section := range strings.Split(string(must.Get(os.ReadFile("../../../../docs/guides/emergencies.md"))), "\n## ")[1:] {
+	for _, section := range strings.Split(string(must.Get(os.ReadFile("testdata/runbooks.md"))), "\n## ")[1:] {
 		var steps []step
 		for _, b := range (docstest.Page{Text: section}).Blocks() {
 			switch b.Language {
 			case "sh":
-				steps = append(steps, step{line: b.Line, commands: b.Text})
+				steps = append(steps, step{commands: b.Text})
 			case "text":
 				steps[len(steps)-1].prints = strings.Split(strings.TrimSpace(b.Text), "\n")
 			default:
 				t.Fatalf("the test does not know what to do with the block %q", b.Text)
 			}
 		}
-		for _, at := range labStep.FindAllStringSubmatchIndex(section, -1) {
-			steps = append(steps, step{line: strings.Count(section[:at[0]], "\n") + 1, commands: section[at[2]:at[3]]})
-		}
-		slices.SortFunc(steps, func(a, b step) int { return cmp.Compare(a.line, b.line) })
 		title, _, _ := strings.Cut(section, "\n")
 		all[strings.ReplaceAll(strings.ToLower(title), " ", "-")] = steps
 	}
@@ -62,17 +54,17 @@ func TestEveryProcedureHasADrill(t *testing.T) {
 	page := procedures(t)
 	for _, d := range drill.All {
 		for _, s := range d.Steps {
-			if !slices.ContainsFunc(page[d.Name], func(on step) bool { return strings.HasSuffix(on.commands, "--do "+s.Name) }) {
-				t.Errorf("%s does not name the step %s", d.Procedure(), s.Name)
+			if !slices.ContainsFunc(page[d.Name], func(on step) bool { return strings.HasSuffix(on.commands, "--do "+s.Name+"\n") }) {
+				t.Errorf("the section %s does not name the step %s", d.Name, s.Name)
 			}
 		}
 		if len(page[d.Name]) == 0 {
-			t.Errorf("%s has no commands", d.Procedure())
+			t.Errorf("the section %s has no commands", d.Name)
 		}
 		delete(page, d.Name)
 	}
 	for name, steps := range page {
-		if len(steps) > 0 && !slices.Contains([]string{"practise", holderLeaves, powerCut}, name) {
+		if len(steps) > 0 && !slices.Contains([]string{holderLeaves, powerCut}, name) {
 			t.Errorf("the section %s has commands, but no drill", name)
 		}
 	}
@@ -219,7 +211,7 @@ func (sh *shell) follow(s step) string {
 	began := time.Now()
 	done := eventually.Within(limit, func() bool {
 		out, err = sh.run(s.commands)
-		missing = slices.DeleteFunc(slices.Clone(s.prints), func(line string) bool { return contains(out, line) })
+		missing = docstest.Missing(out, s.prints)
 		return len(missing) == 0 && (err == nil || looking)
 	})
 	sh.t.Logf("%s\n$ %s\n%s", time.Since(began).Round(time.Second), strings.TrimSpace(s.commands), out)
@@ -227,11 +219,4 @@ func (sh *shell) follow(s step) string {
 		sh.t.Fatalf("the commands have failed (%v), or have not printed %q", err, missing)
 	}
 	return out
-}
-
-// contains reports whether a line of the output matches a line of the page, whatever the widths of the columns are.
-func contains(output, line string) bool {
-	pattern := regexp.QuoteMeta(strings.Join(strings.Fields(line), " "))
-	pattern = strings.NewReplacer(" … ", " (.* )?", "… ", ".* ?", " …", " ?.*", "…", ".*").Replace(pattern)
-	return regexp.MustCompile(pattern).MatchString(regexp.MustCompile(`[ \t]+`).ReplaceAllString(output, " "))
 }
