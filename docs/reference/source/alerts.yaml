@@ -8,15 +8,15 @@ nodes:
   StrongroomUpgradeFellBack: A node has returned to its previous image.
   StrongroomJoinStuck: A node has been in one state of its join for 10 minutes.
   StrongroomCannotTakeOver: Something would fail or be lost if the node became active.
-  StrongroomSealChangeUnfinished: A node stays in one phase of a [change of the seal](../operate/seals.md).
+  StrongroomSealChangeUnfinished: A node stays in one phase of a [change of the seal](../operate/seals.md#if-the-change-is-interrupted).
   StrongroomRetirementHeld: A node's retirement is `blind`, `leaving` or `retired`.
   StrongroomToleranceLow: The failure tolerance is 0.
-  StrongroomMixedBaselines: The nodes' baselines differ, usually because an [upgrade](../operate/upgrade.md) has stopped.
-  StrongroomRememberedSharesUseless: A node can no longer [unseal itself](../operate/seals.md).
+  StrongroomMixedBaselines: The nodes' baselines differ, usually because an [upgrade](../operate/upgrade.md#if-an-upgrade-stops) has stopped.
+  StrongroomRememberedSharesUseless: A node can no longer [unseal itself](../operate/seals.md#enrol-the-nodes).
   StrongroomNodeNotEnrolled: Too few holders have enrolled a node that could unseal itself.
-  StrongroomRekeyTorn: A node has noticed a [torn rekey](../operate/key-holders.md).
+  StrongroomRekeyTorn: A node has noticed a [torn rekey](../emergencies/lost-share.md#a-torn-rekey).
   StrongroomSharesOutstanding: An owner has not fetched a key share or a token.
-  StrongroomRoleLacksCA: A [login role](../operate/certificates.md) lacks one of a node's CAs.
+  StrongroomRoleLacksCA: A [login role](../operate/certificates.md#login-roles) lacks one of a node's CAs.
   StrongroomRolesUnreadable: An agent cannot log in, or cannot read the login roles.
   StrongroomOperatorRefused: The operator's API has refused a request within 15 minutes.
 
@@ -36,7 +36,7 @@ expiry:
 disks and logs:
   StrongroomDataPartitionFull: Less than 10% of the data partition is free.
   StrongroomDataPartitionFillingUp: It is over a quarter full, and will be full within 4 days.
-  StrongroomRestoreNeedsRoom: It lacks the [space for a restore](../operate/disks.md).
+  StrongroomRestoreNeedsRoom: It lacks the [space for a restore](../operate/disks.md#respond-to-an-alert).
   StrongroomAuditPartitionFull: Less than 10% of the audit partition is free.
   StrongroomVarPartitionFull: Less than 10% of `/var` is free.
   StrongroomAuditSinkFails: One of Vault's [audit devices](../operate/logs.md#when-an-audit-device-fails) has failed.
@@ -48,7 +48,7 @@ disks and logs:
   StrongroomJournalNotShipped: The log receiver is over a minute behind.
 
 backups:
-  StrongroomSnapshotOld: A store's newest [backup](../operate/backups.md) is a day old, or is dated in the future.
+  StrongroomSnapshotOld: A store's newest [backup](../operate/backups.md#when-a-backup-fails) is a day old, or is dated in the future.
   StrongroomSnapshotNone: No store has a backup of the cluster.
   StrongroomSnapshotFailing: Backups fail, for one store or for all.
   StrongroomSnapshotIgnored: A store contains backups that are neither counted nor deleted.

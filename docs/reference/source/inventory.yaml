@@ -17,9 +17,9 @@ rack:
 rack machine:
   mac: The MAC address of the port that the machine boots from.
   disk: >-
-    [Selects the disk](../standalone/metal.md). It is required here or at the top.
+    [Selects the disk](../standalone/metal.md#choose-the-disk). It is required here or at the top.
   credentials: >-
-    The node's [credentials](node-config.md). Each is `NAME=FILE`, or a file or a directory of files that are named like
+    The node's [credentials](node-config.md#credentials). Each is `NAME=FILE`, or a file or a directory of files that are named like
     credentials.
   address: >-
     Where the node answers. The default is the host of `api_addr`, unless that is a template or is shared.
@@ -35,7 +35,7 @@ rack( machine)? bmc:
   username: The account at the BMC. It is required for the machine or at the top.
   password: Its password, as `env:NAME` or `file:PATH`. It is required too.
   ca: The file with the CA of the BMC's certificate. The default is your workstation's CAs.
-  boot: The [boot method](../standalone/metal.md). The default is the first that works.
+  boot: The [boot method](../standalone/metal.md#boot-methods). The default is the first that works.
   secure_boot: >-
     `enrol`, the default, adds a signed image's certificate to the firmware and turns Secure Boot on, if the BMC can.
     `leave` changes nothing.

@@ -20,7 +20,7 @@ responses:
   - says: ["the host does not pass verification"]
     from: [internal/agent/telemetry]
     cause: A `must` control fails on the running node.
-    remedy: Find the cause of the [drift](../concepts/node.md) before you replace the node.
+    remedy: Find the cause of the [drift](../concepts/node.md#drift) before you replace the node.
   - says: ["the agent has not verified the host for …"]
     from: [internal/agent]
     cause: The agent hangs. systemd restarts it within two minutes.
@@ -28,16 +28,16 @@ responses:
   - says: ["… does not respond"]
     from: [internal/agent]
     cause: The server is starting, or it has crashed.
-    remedy: Read the server's log in the [journal](../operate/logs.md).
+    remedy: Read the server's log in the [journal](../emergencies/node-down.md#look-further).
   - says: ["sealed"]
     from: [internal/agent/telemetry]
     cause: The server is waiting for its key holders or its key service.
-    remedy: Have the [key holders](../operate/key-holders.md) unseal it, or check the key service.
+    remedy: Have the [key holders](../operate/key-holders.md#unseal) unseal it, or check the key service.
   - says: ["removed from the cluster"]
     from: [internal/agent/telemetry]
     cause: The node's Raft peer has been removed.
     remedy: >-
-      [Replace the machine](../operate/machines.md).
+      [Replace the machine](../operate/machines.md#replace-a-machine).
   - says: ["the node is not ready: …"]
     from: [internal/agent/telemetry]
     cause: The node has not joined its cluster.
@@ -47,7 +47,7 @@ responses:
     symptom: or `Unauthorized`
     cause: node.hcl sets `client_ca` or `basic_auth`.
     remedy: >-
-      [Authenticate](../operate/monitoring.md) your request.
+      [Authenticate](../operate/monitoring.md#require-a-password-or-a-client-certificate) your request.
   - says: ["the agent has no token for the server's API"]
     from: [internal/agent/telemetry]
     cause: node.hcl has no `auth` block, and the credential `strongroom.agent.token` is missing.
@@ -57,7 +57,7 @@ console:
   - symptom: >-
       `Access Denied`, from the firmware
     cause: Secure Boot does not trust the image.
-    remedy: Enrol the image's [Secure Boot keys](../operate/firmware.md).
+    remedy: Enrol the image's [Secure Boot keys](../operate/firmware.md#enrol-the-keys-in-the-firmware).
   - symptom: A kernel panic at every boot
     cause: The root file system differs from what was baked.
     remedy: Check the image with `imagebuild inspect`, and write it to the disk again.
@@ -72,7 +72,7 @@ console:
   - symptom: >-
       `strongroom-open@….service` fails
     cause: The TPM does not unlock the data, for example after a firmware update.
-    remedy: The data is intact. [Unlock the node](../operate/firmware.md) with the recovery key.
+    remedy: The data is intact. [Unlock the node](../operate/firmware.md#unlock-a-node) with the recovery key.
   - says: ["FAIL"]
     from: [internal/catalogue/report]
     symptom: and the name of a control
@@ -83,7 +83,7 @@ console:
     symptom: and `tenancy-units-known` or `accounts-known`
     cause: The node has a unit or an account that its image does not declare.
     remedy: >-
-      If the unit belongs there, add it to the [parameter](../operate/image.md) `allowed_units`. Otherwise find out who added
+      If the unit belongs there, add it to the [parameter](../operate/image.md#set-a-parameter) `allowed_units`. Otherwise find out who added
       it.
   - says: ["UNKNOWN"]
     from: [internal/catalogue/report]
@@ -94,11 +94,11 @@ console:
     from: [internal/platform/lab/imagelab]
     symptom: appears repeatedly
     cause: The server keeps failing, and the gate runs before each new start.
-    remedy: Read the server's log in the [journal](../operate/logs.md).
+    remedy: Read the server's log in the [journal](../emergencies/node-down.md#look-further).
   - says: ["waiver expired on …"]
     from: [internal/catalogue/report]
     cause: The waived control now fails. Members stay available, but new nodes cannot join.
-    remedy: Bake an image with the fix or with a new [waiver](../operate/image.md).
+    remedy: Bake an image with the fix or with a new [waiver](../operate/image.md#waive-a-control).
   - says: ["the server starts with expired TLS material"]
     from: [internal/node/configure]
     cause: The certificate or its CA has expired, or the node's clock is ahead.
@@ -161,7 +161,7 @@ joining:
       - "the server has taken itself for removed while it joined"
       - "the server sealed itself because it seemed to be removed"
     from: [internal/cluster]
-    cause: This is a [known issue](../known-issues.md) after a slow join.
+    cause: This is a [known issue](../known-issues.md#faults-of-the-server) after a slow join.
     remedy: Follow the hint.
   - says: ["cannot find members by auto_join"]
     from: [internal/cluster]
@@ -187,7 +187,7 @@ rollout:
     remedy: Fix the image, and roll out the fixed image.
   - says: ["no new node has joined"]
     from: [internal/operate/rollout]
-    cause: The machine did not start, its gate is closed, or it [could not become active](../concepts/cluster.md).
+    cause: The machine did not start, its gate is closed, or it [could not become active](../concepts/cluster.md#a-node-that-could-not-become-active).
     remedy: Read the machine's [console and report](../emergencies/node-down.md).
   - says: ["could not take over as the active node"]
     from: [internal/operate/rollout]
@@ -197,7 +197,7 @@ rollout:
     from: [internal/cluster/quorum]
     cause: Their owners have not fetched them. The rollout cannot detect this on an unreachable member.
     remedy: >-
-      [Fetch the shares](../operate/key-holders.md). If that is impossible, `--tolerate shares` accepts their loss.
+      [Fetch the shares](../operate/key-holders.md#unseal). If that is impossible, `--tolerate shares` accepts their loss.
   - says: ["is active again and was not removed"]
     from: [internal/operate/rollout]
     cause: No new node passed the test as the active node.

@@ -104,7 +104,7 @@ node join:
   port: The API port for `auto_join`. The default is 443 if that is the image's `api_port`.
   server_name: The name in the certificates of discovered members, instead of their address.
   scheme: As in `retry_join`.
-  tolerate: The node joins and is ready despite these [obstacles to becoming active](../concepts/cluster.md).
+  tolerate: The node joins and is ready despite these [obstacles to becoming active](../concepts/cluster.md#a-node-that-could-not-become-active).
 
 node join leader:
   address: The member's API URL.
@@ -118,7 +118,7 @@ node raft:
     cut off. On Vault, the key is an error.
 
 node seal .*:
-  disabled: Marks the old seal while you [change the seal](../operate/seals.md).
+  disabled: Marks the old seal while you [change the seal](../operate/seals.md#change-the-seal).
 
 node seal transit:
   address: The other server's URL.
