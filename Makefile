@@ -235,7 +235,7 @@ bench: bench-pattern deps plugin ## measure checks, bakes, boots, rollouts and s
 ##@ Maintenance
 
 .PHONY: generate
-generate: ## make the generated files again: HCL specs, builder reference, CONTROLS.md
+generate: ## make the generated files again: HCL specs, .web-docs, CONTROLS.md, the tables of the manual
 	@tools/generate
 
 .PHONY: picture

@@ -18,7 +18,7 @@ controls:
       blocks, or if a full disk affects all of them, the whole cluster stops.
     fix: >
       enable a second audit device of another type, such as syslog or socket in addition to file; if a device is
-      enabled but the server has not opened it, see docs/guides/logs.md
+      enabled but the server has not opened it, see imagebuild help unopened-audit-device
     resources:
       - audit_devices: {name: two, devices: 2, kinds: 2}
 

@@ -237,7 +237,7 @@ controls:
       that is open was unlocked by the TPM.
     fix: >
       read the console output of strongroom-recovery.service, strongroom-data.service and strongroom-open@; see
-      docs/guides/encryption.md
+      imagebuild help encryption
     when: {data_encryption: tpm}
     resources:
       - unit_state: {name: "strongroom-open@${server.account}.service", state: active}

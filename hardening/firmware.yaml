@@ -73,8 +73,8 @@ controls:
       another program under that CA may be able to imitate the image's measurements, and to open what the TPM has
       sealed.
     fix: >
-      turn the option ROMs off, or allow them by their digests; this changes PCR 7, so first read "Option ROMs" in
-      docs/guides/secure-boot.md
+      turn the option ROMs off, or allow them by their digests; this changes PCR 7, so first see
+      imagebuild help option-roms
     when: {data_encryption: tpm}
     resources:
       - tpm: {require: own_authority}

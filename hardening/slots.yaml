@@ -51,7 +51,7 @@ controls:
           content: |
             [Unit]
             Description=Strongroom: deadline of an upgrade's trial
-            Documentation=https://github.com/strongroom/strongroom/blob/main/docs/concepts/slots.md
+            Documentation=https://github.com/strongroom/strongroom/blob/main/docs/README.md
             # It runs even if the boot gets no further.
             DefaultDependencies=no
             IgnoreOnIsolate=yes

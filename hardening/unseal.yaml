@@ -89,7 +89,7 @@ controls:
     rationale: >
       An unsealed server shows no sign that the remembered shares are outdated, or that the TPM no longer releases them.
       The node therefore tests them itself, so that nobody finds out after a power cut.
-    fix: have enough key holders run imagebuild unseal --remember; see docs/guides/self-unseal.md
+    fix: have enough key holders run imagebuild unseal --remember; see imagebuild help enrol-tpm
     when: {self_unseal: tpm}
     resources:
       - self_unseal: {}

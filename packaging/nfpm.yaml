@@ -1,4 +1,4 @@
-# Packages of hostcheck for existing hosts, built by tools/package: see docs/guides/harden-host.md. https://nfpm.goreleaser.com
+# Packages of hostcheck for existing hosts, built by tools/package: see docs/existing/harden.md. https://nfpm.goreleaser.com
 name: hostcheck
 arch: ${ARCHITECTURE}
 platform: linux

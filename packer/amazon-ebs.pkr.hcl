@@ -5,7 +5,7 @@
 #   packer build -var 'security_group_ids=["sg-0123456789abcdef0"]' -var dry_run=false packer/amazon-ebs.pkr.hcl   the real thing
 #
 # packer/aws.pkr.hcl needs no machine on AWS, and gives a read-only root on dm-verity. Copy it, keep what you need. Every
-# attribute: docs/reference/provisioner.md and docs/reference/launch-template.md.
+# attribute: .web-docs/components/provisioner/harden/README.md and .web-docs/components/post-processor/launch-template/README.md.
 
 packer {
   required_version = ">= 1.12.0"

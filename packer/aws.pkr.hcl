@@ -5,7 +5,8 @@
 #   packer build -var dry_run=false packer/aws.pkr.hcl   the real thing
 #   packer build -var dry_run=false -var 'security_group_ids=["sg-0123456789abcdef0"]' packer/aws.pkr.hcl
 #
-# Credentials come from where the AWS CLI has them. Copy it, keep what you need. Every attribute: docs/reference/launch-template.md.
+# Credentials come from where the AWS CLI has them. Copy it, keep what you need.
+# Every attribute: .web-docs/components/post-processor/launch-template/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -37,7 +38,7 @@ variable "lock_file" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. docs/guides/image-verification.md"
+  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. See imagebuild help sign-image."
 }
 
 variable "region" {
@@ -60,7 +61,7 @@ variable "instance_profile" {
 variable "node_config" {
   type        = string
   default     = ""
-  description = "A node.hcl that every node gets as user data; without secrets. docs/reference/node-config.md"
+  description = "A node.hcl that every node gets as user data; without secrets. See imagebuild help node-config."
 }
 
 variable "dry_run" {

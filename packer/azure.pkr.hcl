@@ -11,7 +11,8 @@
 #   packer build -var-file=azure.pkrvars.hcl packer/azure.pkr.hcl                      a dry run
 #   packer build -var-file=azure.pkrvars.hcl -var dry_run=false packer/azure.pkr.hcl   the real thing
 #
-# Credentials come from the environment, a managed identity or the Azure CLI. Copy it, keep what you need. Every attribute: docs/reference/launch-template.md.
+# Credentials come from the environment, a managed identity or the Azure CLI. Copy it, keep what you need.
+# Every attribute: .web-docs/components/post-processor/launch-template/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -43,7 +44,7 @@ variable "lock_file" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. docs/guides/image-verification.md"
+  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. See imagebuild help sign-image."
 }
 
 variable "subscription_id" {
@@ -79,7 +80,7 @@ variable "identity_id" {
 variable "node_config" {
   type        = string
   default     = ""
-  description = "A node.hcl that every node gets as user data; without secrets. docs/reference/node-config.md"
+  description = "A node.hcl that every node gets as user data; without secrets. See imagebuild help node-config."
 }
 
 variable "dry_run" {

@@ -10,7 +10,8 @@
 #   packer build -var-file=gcp.pkrvars.hcl packer/gcp.pkr.hcl                      a dry run
 #   packer build -var-file=gcp.pkrvars.hcl -var dry_run=false packer/gcp.pkr.hcl   the real thing
 #
-# Credentials are the application default ones (gcloud auth application-default login). Copy it, keep what you need. Every attribute: docs/reference/launch-template.md.
+# Credentials are the application default ones (gcloud auth application-default login). Copy it, keep what you need.
+# Every attribute: .web-docs/components/post-processor/launch-template/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -42,7 +43,7 @@ variable "lock_file" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. docs/guides/image-verification.md"
+  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. See imagebuild help sign-image."
 }
 
 variable "project" {
@@ -69,7 +70,7 @@ variable "service_account" {
 variable "node_config" {
   type        = string
   default     = ""
-  description = "A node.hcl that every node gets as metadata; without secrets. docs/reference/node-config.md"
+  description = "A node.hcl that every node gets as metadata; without secrets. See imagebuild help node-config."
 }
 
 variable "dry_run" {

@@ -4,7 +4,7 @@
 #   packer build -var project=my-project packer/googlecompute.pkr.hcl
 #
 # packer/gcp.pkr.hcl needs no machine on Google Cloud, and gives a read-only root on dm-verity. Copy it, keep what you need.
-# Every attribute: docs/reference/provisioner.md.
+# Every attribute: .web-docs/components/provisioner/harden/README.md.
 
 packer {
   required_version = ">= 1.12.0"

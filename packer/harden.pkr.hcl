@@ -3,7 +3,7 @@
 #   packer build -var host=192.0.2.10 -var user=admin -var private_key_file=key packer/harden.pkr.hcl
 #
 # With a builder of your own in place of the null builder (amazon-ebs, qemu, vsphere-iso, googlecompute, azure-arm), copy the
-# provisioner into its build block, as the last one. Every attribute: docs/reference/provisioner.md.
+# provisioner into its build block, as the last one. Every attribute: .web-docs/components/provisioner/harden/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -51,7 +51,7 @@ variable "image_version" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the baseline: a PEM file, or vault:MOUNT/KEY. Empty: it is not signed. docs/guides/image-verification.md"
+  description = "Signs the baseline: a PEM file, or vault:MOUNT/KEY. Empty: it is not signed. See imagebuild help sign-image."
 }
 
 data "strongroom-release" "server" {

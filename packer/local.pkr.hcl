@@ -3,7 +3,7 @@
 #   packer build -var server_binary=/usr/local/bin/vault packer/local.pkr.hcl
 #   packer build -var server=openbao -var server_binary=/usr/local/bin/bao packer/local.pkr.hcl
 #
-# Copy it, keep what you need. Every attribute: docs/reference/builder.md.
+# Copy it, keep what you need. Every attribute: .web-docs/components/builder/image/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -53,7 +53,7 @@ variable "lock_file" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. docs/guides/image-verification.md"
+  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. See imagebuild help sign-image."
 }
 
 variable "distribution" {

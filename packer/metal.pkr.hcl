@@ -2,7 +2,7 @@
 #
 #   packer build -var url=https://srv.example/node -var disk=/dev/disk/by-id/ata-MODEL_SERIAL packer/metal.pkr.hcl
 #
-# Serve the directory by HTTPS at that URL. Every attribute: docs/reference/metal.md.
+# Serve the directory by HTTPS at that URL. Every attribute: .web-docs/components/post-processor/metal/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -44,7 +44,7 @@ variable "image_version" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the baseline: a PEM file, or vault:MOUNT/KEY. Empty: it is not signed. docs/guides/image-verification.md"
+  description = "Signs the baseline: a PEM file, or vault:MOUNT/KEY. Empty: it is not signed. See imagebuild help sign-image."
 }
 
 data "strongroom-release" "server" {

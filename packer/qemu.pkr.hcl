@@ -5,7 +5,7 @@
 #   packer build packer/qemu.pkr.hcl
 #
 # Needs qemu-system-x86_64, OVMF and xorriso; KVM if it is to be quick. Copy it, keep what you need. Every attribute:
-# docs/reference/provisioner.md.
+# .web-docs/components/provisioner/harden/README.md.
 
 packer {
   required_version = ">= 1.12.0"

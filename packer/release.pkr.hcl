@@ -3,7 +3,7 @@
 #   packer build packer/release.pkr.hcl
 #   packer build -var 'vault_version=~> 2.2.0' packer/release.pkr.hcl
 #
-# Copy it, keep what you need. Every attribute: docs/reference/release.md and docs/reference/builder.md.
+# Copy it, keep what you need. Every attribute: .web-docs/components/data-source/release/README.md and .web-docs/components/builder/image/README.md.
 
 packer {
   required_version = ">= 1.12.0"
@@ -37,7 +37,7 @@ variable "lock_file" {
 variable "signing_key" {
   type        = string
   default     = ""
-  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. docs/guides/image-verification.md"
+  description = "Signs the statement of the bake and the baseline: a PEM file, or vault:MOUNT/KEY. Empty: neither. See imagebuild help sign-image."
 }
 
 # For OpenBao: product = "openbao", and the block openbao in place of vault below.

@@ -4,7 +4,7 @@
 #   PKR_VAR_password=… packer build -var vcenter=vcenter.example.com -var user=packer@vsphere.local … packer/vsphere.pkr.hcl
 #
 # For a disk with a read-only root on dm-verity give packer/local.pkr.hcl the format vmdk. Copy it, keep what you need. Every
-# attribute: docs/reference/provisioner.md.
+# attribute: .web-docs/components/provisioner/harden/README.md.
 
 packer {
   required_version = ">= 1.12.0"

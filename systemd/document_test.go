@@ -11,11 +11,11 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
-var update = flag.Bool("update", false, "rewrite the table of docs/reference/sandboxes.md")
+var update = flag.Bool("update", false, "rewrite the table of systemd/README.md")
 
-// The manual shows the reasons that TestEveryRemainingExposureHasItsReason compares with systemd's own review.
+// README.md shows the reasons that TestEveryRemainingExposureHasItsReason compares with systemd's own review.
 func TestSandboxDocument(t *testing.T) {
-	docstest.Regions{"exposures": exposureTable()}.Check(t, "sandboxes", *update)
+	docstest.Regions{"exposures": exposureTable()}.CheckFile(t, "systemd/README.md", *update)
 }
 
 func exposureTable() string {

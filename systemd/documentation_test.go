@@ -2,15 +2,14 @@ package systemd_test
 
 import (
 	"io/fs"
-	"os"
 	"regexp"
 	"testing"
 
 	"github.com/strongroom/strongroom/systemd"
 )
 
-// `systemctl status` prints where a unit is documented: pages of ours are there.
-func TestUnitsNameTheirPage(t *testing.T) {
+// `systemctl status` prints where a unit is documented. Images outlive the paths of pages, so all units name the index.
+func TestUnitsNameTheManual(t *testing.T) {
 	page := regexp.MustCompile(`(?m)^Documentation=.*?https://github\.com/strongroom/strongroom/blob/main/(\S+)`)
 	found := 0
 	err := fs.WalkDir(systemd.Files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -23,8 +22,8 @@ func TestUnitsNameTheirPage(t *testing.T) {
 		}
 		for _, m := range page.FindAllSubmatch(content, -1) {
 			found++
-			if _, err := os.Stat("../" + string(m[1])); err != nil {
-				t.Errorf("%s: %v", name, err)
+			if string(m[1]) != "docs/README.md" {
+				t.Errorf("%s names %s, want docs/README.md", name, m[1])
 			}
 		}
 		return nil

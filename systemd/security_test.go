@@ -22,7 +22,7 @@ const (
 )
 
 // remaining are the settings of a unit that `systemd-analyze security` reports as exposed, each with the reason why it
-// remains. everyService has the reasons that all services share. docs/reference/sandboxes.md is generated from them.
+// remains. everyService has the reasons that all services share. systemd/README.md is generated from them.
 type remaining struct {
 	unit       string
 	memoryLock string
@@ -466,7 +466,7 @@ func TestEveryRemainingExposureHasItsReason(t *testing.T) {
 				t.Errorf("overall exposure %.1f, the bar is %.1f", overall, want.bar)
 			}
 			if overall > want.known {
-				t.Errorf("overall exposure %.1f, and docs/reference/sandboxes.md says %.1f", overall, want.known)
+				t.Errorf("overall exposure %.1f, and systemd/README.md says %.1f", overall, want.known)
 			}
 			for _, name := range slices.Sorted(maps.Keys(points)) {
 				if want.reasons[name] == "" {

@@ -30,7 +30,7 @@ func loadBaseline(h host.Host, path string) (*baseline.Baseline, string, error) 
 	content, err := h.ReadFile(baseline.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", errNoBaseline),
-			"this is not a Strongroom image; install a baseline at that path (docs/guides/harden-host.md), or name one, "+
+			"this is not a Strongroom image; install a baseline at that path (see imagebuild help host-baseline), or name one, "+
 				"as in hostcheck verify --baseline FILE")
 	}
 	if err != nil {

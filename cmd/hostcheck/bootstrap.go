@@ -43,7 +43,7 @@ It prints and stores no secret in the clear. It does nothing if any member is in
 if a snapshot sink contains archives of a cluster with this name, unless replaces in the bootstrap block lists
 that cluster's id. It is safe to interrupt and run again. systemd runs it as hostcheck-bootstrap.service.
 
-docs/guides/new-cluster.md documents the block, the steps, and what to do after a crash.`,
+"imagebuild help new-cluster" documents the block, the steps, and what to do after a crash.`,
 		Example: `  hostcheck bootstrap`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -48,7 +48,7 @@ and the running server reloads it. systemd runs this as hostcheck-renew.service,
 With --network it only writes the files for systemd-networkd and chrony, from the sources that need no
 network. An immutable node runs this as hostcheck-network.service.
 
-docs/reference/node-config.md documents node.hcl.`,
+"imagebuild help node-config" documents node.hcl.`,
 		Example: `  hostcheck configure
   hostcheck configure --renew      # what hostcheck-renew.timer runs`,
 		Args: cobra.NoArgs,

@@ -1,14 +1,11 @@
 package main
 
 import (
-	"flag"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
-
-var update = flag.Bool("update", false, "write the reference of the commands again")
 
 var program = docstest.Program{Name: "hostcheck", Root: root}
 
@@ -16,10 +13,6 @@ var program = docstest.Program{Name: "hostcheck", Root: root}
 func TestDocumentedCommands(t *testing.T) { program.Documented(t, "../..") }
 
 func TestHelpTeaches(t *testing.T) { docstest.Teaches(t, root()) }
-
-func TestCommandReference(t *testing.T) {
-	docstest.CheckReference(t, root(), "../../docs/reference/hostcheck.md", *update)
-}
 
 // A shell is told what flags take.
 func TestCompletion(t *testing.T) {

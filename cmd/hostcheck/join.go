@@ -29,7 +29,7 @@ interrupt it and run it again.
 
 You rarely need this command, because the agent joins by itself if node.hcl contains a join block.
 
-The exit code is 3 if this host does not pass verification, and 4 if the node could not join. docs/concepts/membership.md explains
+The exit code is 3 if this host does not pass verification, and 4 if the node could not join. "imagebuild help messages" explains
 every reason for a refusal.`,
 		Example: `  hostcheck join
   hostcheck join --timeout 30m`,
@@ -56,7 +56,7 @@ func join(ctx context.Context) error {
 		return err
 	}
 	if !cluster.Wanted(id) {
-		return &exit{exitJoin, hints.With(errors.New("node.hcl has no join block: this node is a cluster of its own"), "add a join block: docs/guides/members.md")}
+		return &exit{exitJoin, hints.With(errors.New("node.hcl has no join block: this node is a cluster of its own"), "add a join block: see imagebuild help node-config")}
 	}
 	return joinExit(joiner.Once(ctx), joiner.Status())
 }

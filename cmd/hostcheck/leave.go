@@ -31,7 +31,7 @@ joins a cluster again.
 With a retire "shutdown" block in node.hcl, a power-off (not a reboot) removes the node like --retire, if the
 cluster can lose it right away.
 
-docs/guides/members.md documents this, and how cloud lifecycle notices trigger it.`,
+"imagebuild help retirement" documents this, and "imagebuild help retire-block" how cloud lifecycle notices trigger it.`,
 		Example: `  hostcheck leave                  # step down, as every shutdown does
   hostcheck leave --retire         # remove this node from its cluster for good`,
 		Args: cobra.NoArgs,

@@ -32,7 +32,7 @@ func operatorCommand() *cobra.Command {
 privileges, for as long as node.hcl contains an operator block. It identifies each client by its certificate, records
 the request in the journal, and passes it to the unit that executes the operation.
 
-docs/concepts/operator-api.md describes the API.`,
+"imagebuild help operator-api" describes the API.`,
 		Example: `  hostcheck operator                 # what hostcheck-operator.service runs
   journalctl -u hostcheck-operator   # all requests`,
 		Args: cobra.NoArgs,

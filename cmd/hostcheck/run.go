@@ -55,7 +55,7 @@ func runCommand() *cobra.Command {
     the gate passes
   - joins the node to its cluster, if node.hcl contains a join block
 
-docs/reference/endpoints.md documents the endpoints, and docs/reference/metrics.md the metrics.`,
+"imagebuild help endpoints" documents the endpoints, and "imagebuild help metrics" the metrics.`,
 		Example: `  hostcheck run                    # what hostcheck.service runs
   journalctl -u hostcheck          # the agent's log`,
 		Args: cobra.NoArgs,

@@ -37,7 +37,7 @@ aborts a snapshot for which a step-down or a seal is waiting.
 
 systemd runs it about every 15 minutes, by hostcheck-snapshot.timer, and for imagebuild snapshot take.
 
-docs/guides/backup.md documents the block, the permissions that it needs, and how to restore.`,
+"imagebuild help backups" documents the stores, the permissions that they need, and how to test a restore.`,
 		Example: `  hostcheck snapshot               # what hostcheck-snapshot.timer runs
   hostcheck snapshot --now         # take one now, for example before an upgrade`,
 		Args: cobra.NoArgs,

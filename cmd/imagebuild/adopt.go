@@ -36,7 +36,7 @@ the hosts that mounts connect to, so pass both with --cluster.
 
 A value that only you know stands in node.hcl as FILL_IN, which every node refuses. Edit the file, or answer with --set.
 --set takes every key of node.hcl, with its blocks and their labels, as in snapshot.sink.s3.bucket=backups.
-docs/guides/move.md describes the whole procedure.
+"imagebuild help move" describes the whole procedure.
 
 The exit status is 0 if nothing stands in the way, 1 if there are blockers or open questions, and 2 if there are none
 but something could not be read, or if the command failed.`,

@@ -25,7 +25,7 @@ present holders approve it, one after the other. Enough of the new holders then 
 can decrypt their new shares. The old shares stay valid until the last proof. A crash within that proof can tear the
 rekey, so it waits until a new backup is off the nodes.
 
-Older backups still need the older shares. See docs/guides/key-holders.md.`,
+Older backups still need the older shares. See "imagebuild help change-holders".`,
 		Example: `  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --login glass.pem
   imagebuild rekey approve`,
 	}
@@ -37,7 +37,7 @@ func newRootTokenCommand() *cobra.Command {
 		Use:   "generate-root",
 		Short: "Have the key holders generate a root token",
 		Long: `generate-root makes a root token for one person. An admin starts it, and enough key holders approve it, one after the
-other. The token then waits on the node, encrypted to that person. See docs/guides/key-holders.md.`,
+other. The token then waits on the node, encrypted to that person. See "imagebuild help root-token".`,
 		Example: `  imagebuild generate-root start --for alice=alice.pub --login glass.pem
   imagebuild generate-root approve`,
 	}

@@ -17,7 +17,7 @@ func newCertificateCommand() *cobra.Command {
 		Use:   "certificate",
 		Short: "Make a cluster's CAs, and sign the certificates of its nodes and people",
 		Long: `certificate keeps the root CA of a cluster in a directory. A node with the issuer "cluster" makes its own key, gets
-its first certificate from that CA, and then renews it in the cluster. See docs/guides/certificates.md.`,
+its first certificate from that CA, and then renews it in the cluster. See "imagebuild help certificates".`,
 		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net
   imagebuild certificate sign ca`,
 		Args: noArguments,
@@ -96,7 +96,7 @@ func newCreateOperatorCACommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create-operator-ca DIR",
 		Short: "Make the operators' CA",
-		Long: `Nodes accept operators by the certificates of a separate CA. docs/guides/operator-access.md shows how to use your own.
+		Long: `Nodes accept operators by the certificates of a separate CA. "imagebuild help operator-access" shows how to use your own.
 
 create-operator-ca writes the CA's certificate to DIR/` + pki.CertificateFile + `, and its key to DIR/` +
 			pki.KeyFile + `.

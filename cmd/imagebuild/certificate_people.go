@@ -178,7 +178,7 @@ func newCertificateRequestCommand() *cobra.Command {
 the holder of the CA, who chooses the name and the role with "imagebuild certificate issue --request".
 
 For the key of a cluster's root CA, the request is for your company's CA to sign, so that clients need to trust no new
-root. See docs/guides/certificates.md#your-companys-ca.`,
+root. See "imagebuild help company-ca".`,
 		Example: `  imagebuild certificate request --key bob.key --output bob.csr
   imagebuild certificate request --key prod/keys/ca-key.pem.age --output prod.csr`,
 		Args: noArguments,

@@ -29,7 +29,7 @@ func newDestroyCommand() *cobra.Command {
 		Long: `destroy shows its plan, asks for the cluster's name, copies a last backup to DIR/backups, and destroys the machines. It
 keeps the backups, the image and the seal's key, so that "imagebuild up --restore" can bring the cluster back. At the end
 it lists what is left, and what may still cost money. You can interrupt it and run it again, also on another computer.
-docs/guides/destroy.md describes each platform.
+"imagebuild help destroy-cluster" describes each platform.
 
 Exit codes:
   0    The cluster is destroyed.

@@ -33,7 +33,7 @@ func newFleetCommand() *cobra.Command {
 images and baselines that each cluster runs. It loads nothing from the network, runs no script, and can be printed.
 --format json writes the same facts for a program.
 
-With --prometheus, the command queries a Prometheus server that scrapes the agents, as docs/guides/monitoring.md describes. It
+With --prometheus, the command queries a Prometheus server that scrapes the agents, as "imagebuild help monitoring" describes. It
 asks for the current state of the nodes and for the failures within --window.
 
 With DIR, the directory of a cluster, it asks the agents of that cluster for their current reports.

@@ -25,7 +25,7 @@ keys. Every protection that the platform supports is on. The private keys are en
 the directory. "imagebuild up" then starts the cluster.
 
 If a required flag is missing, init asks on a terminal, and otherwise names all missing flags. It contacts no machine, and
-never overwrites anything. See docs/reference/directory.md.`,
+never overwrites anything. See "imagebuild help directory".`,
 		Example: `  imagebuild init try --platform container
   imagebuild init prod --platform rack --name vault.example.net \
       --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub`,

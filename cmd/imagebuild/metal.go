@@ -146,7 +146,7 @@ func newMetalCheckCommand() *cobra.Command {
 		Long: `check rejects installer configurations that could fail silently or leave a machine open:
 unknown keys, a way to log in, an unspecified disk, a download without HTTPS or without a
 check of its SHA-256, and a command whose failure is ignored. It reads each file as its
-installer does; docs/reference/metal.md has the rules.`,
+installer does; "imagebuild help kickstart" has the rules.`,
 		Example: `  imagebuild metal check ks.cfg preseed.cfg user-data`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {

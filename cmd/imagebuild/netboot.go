@@ -21,7 +21,7 @@ func newNetbootCommand() *cobra.Command {
 		Use:   "netboot",
 		Short: "Test a netboot bundle",
 		Long: `netboot works on the bundle that a bake writes for the format netboot, from which machines boot over the network.
-docs/guides/netboot.md describes the bundle, and how to boot it with UEFI firmware and iPXE.`,
+"imagebuild help pxe" describes the bundle, and how to boot it with UEFI firmware and iPXE.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -38,7 +38,7 @@ func newNetbootServeCommand() *cobra.Command {
 DIR is the bundle or the output directory of the bake. Each request is logged to standard error.
 
 The server uses HTTP without TLS. Secure Boot and dm-verity, or the signatures in boot.ipxe, protect what a machine
-boots. In production, use your own web server, as docs/guides/netboot.md describes.`,
+boots. In production, use your own web server, as "imagebuild help pxe" describes.`,
 		Example: `  imagebuild netboot serve out/image/netboot
   imagebuild netboot serve --listen 192.0.2.1:8080 out/image/netboot`,
 		Args: func(c *cobra.Command, args []string) error {

@@ -13,7 +13,7 @@ func newNodeCommand() *cobra.Command {
 		Long: `node checks a node.hcl before it is deployed, and operates running nodes through their operator API.
 
 The operator API is off unless node.hcl contains an operator block. It works while the gate is closed and while the
-server is down. docs/guides/operator-access.md describes how to set it up. A directory of "imagebuild init" has
+server is down. "imagebuild help operator-access" describes how to set it up. A directory of "imagebuild init" has
 all that is needed: name it as DIR, or run the commands inside it.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },

@@ -38,7 +38,7 @@ configuration that the node would give its server. It runs on Linux, macOS and W
 
 With --image, it also checks that the file fits that image: its ports, the bounds of the server's settings, its plugins,
 its server, its encryption, and the release that baked it. Only the image's manifest.json is needed. Before the bake,
-you can bake the image again, or describe it to imagebuild node check with --profile and --set. With neither --image nor --set, a setting that needs a
+describe the image with --profile and --set. With neither --image nor --set, a setting that needs a
 parameter of the bake is only a notice.
 
 The command reads no certificates or secrets, and connects to nothing. Templates in addresses are printed as they are

@@ -23,7 +23,7 @@ func newNodeFirmwareCommand() *cobra.Command {
 		Long: `The TPM opens a node's encrypted data only while the keys of Secure Boot stay the same. Announce a change
 beforehand, and the node binds its data anew. After a change that nobody has announced, unlock the node with its recovery key.
 
-The commands require the role admin. docs/guides/firmware.md describes the procedures.`,
+The commands require the role admin. "imagebuild help firmware" describes the procedures.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}

@@ -59,7 +59,7 @@ func newRecoveryModeCommand() *cobra.Command {
 		Short: "Start one server in recovery mode, to repair its storage",
 		Long: `recovery-mode starts the server of the node with the most recent log in recovery mode, where the key holders can
 generate a token for its raw storage. This applies to one start of the server, and "imagebuild node restart" ends it.
-docs/guides/recover-quorum.md describes how the other nodes join again.`,
+"imagebuild help lost-quorum" describes how the other nodes join again.`,
 		Example: `  imagebuild node recover recovery-mode`,
 	}
 	f := recoverFlags{action: messages.RecoveryMode}

@@ -37,7 +37,7 @@ The volume is not encrypted, so only its owner may read the file. The same input
 key of the type ecdsa-p256 signs it. An image that was baked with the parameter seed_keys accepts only signed seeds.
 
 With --format guestinfo, the volume is written as one line of text, for the key guestinfo.strongroom.seed of VMware or
-for the user data on OpenStack's configuration drive. docs/guides/seeds.md has an example for each platform.`,
+for the user data on OpenStack's configuration drive. "imagebuild help seeds" has an example for each platform.`,
 		Example: `  imagebuild node seed node.hcl --output vault-1.iso
   imagebuild node seed node.hcl --credential strongroom.tls.key=vault-1.key --output vault-1.iso
   imagebuild node seed node.hcl --credential vault-1/ --sign-key seed.key --image out/image --output vault-1.iso`,

@@ -25,7 +25,7 @@ func newNodeStatusCommand() *cobra.Command {
 the role reader. It also works while the gate is closed, the server is down, or the cluster has no leader.
 
 That includes key shares that have not been fetched, and the certificates, CAs, tokens and waivers that expire
-soon. docs/reference/expiry.md describes that list.
+soon. "imagebuild help expiry" describes that list.
 
 --format json adds the boot id, the units, the certificate's names, all disks, the members and all end dates.
 

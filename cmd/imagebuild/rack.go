@@ -30,7 +30,7 @@ func newRackCommand() *cobra.Command {
 		Short: "Take physical machines from empty disks to a cluster",
 		Long: `rack installs, watches, replaces and erases the machines of an inventory. It controls them through their BMCs, or
 answers their network boot as a proxy DHCP server. It asks the nodes through the operator's API, so it needs a context,
-or the directory of a cluster. docs/guides/rack-commands.md describes the inventory and the image.`,
+or the directory of a cluster. "imagebuild help rack-commands" describes the inventory and the image.`,
 		Example: `  imagebuild rack plan
   imagebuild rack up`,
 		Args: noArguments,
@@ -131,7 +131,7 @@ func (f *rackFlags) open(c *cobra.Command, lenient []validate.Phase) (*rack.Rack
 	}
 	session, err := f.session(c)
 	if err != nil {
-		return nil, hints.With(err, "rack asks the nodes through the operator's API; docs/guides/rack-commands.md shows the context")
+		return nil, hints.With(err, "rack asks the nodes through the operator's API; imagebuild help rack-commands shows the context")
 	}
 	r.Use(session)
 	r.Say = func(name, sentence string) {

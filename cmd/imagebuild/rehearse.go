@@ -60,7 +60,7 @@ or the seal at hand do not suffice, it stays sealed; the result then says so, an
 --share-dir take encrypted key shares, and check that the restored data requires them.
 
 Without --passive, the restored server acts like the real one, and revokes leases in your real databases. Run it where
-the network reaches only the seal's key; docs/guides/rehearse.md has a systemd unit that does so. The temporary server
+the network reaches only the seal's key; "imagebuild help restore-test" has a systemd unit that does so. The temporary server
 and its storage are removed at the end.`,
 		Example: `  imagebuild snapshot rehearse prod
   imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl --passive

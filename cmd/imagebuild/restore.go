@@ -42,7 +42,7 @@ the cluster's seal cannot decrypt it, or if a node reports too little free space
 
 The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
 root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
-docs/guides/restore.md describes the whole procedure.
+"imagebuild help restore" describes the whole procedure.
 
 DIR supplies the address, the CA, the backups' key, and by default the newest backup in DIR/backups. No login of a
 directory may restore, so pass --with-token. For a cluster that is lost, use "imagebuild up DIR --restore" instead.`,
@@ -176,7 +176,7 @@ func (f *restoreFlags) options(c *cobra.Command, archive string) (o restore.Opti
 			o.Agents.Password = reference.NewSecret(password)
 		}
 	}
-	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/guides/restore.md"
+	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: see imagebuild help restore-by-hand"
 	target, err := clusterOf(c).server(clusterdir.AdminLogin, vaultclient.Needs{Hint: hint})
 	if err != nil {
 		return o, err

@@ -36,7 +36,7 @@ It touches only roles that grant one of Strongroom's policies.
 A command that changes something prints its plan, and asks. Without a terminal, it carries the plan out only with --yes.
 You can interrupt it and run it again. The commands connect with Vault's environment variables, such as VAULT_ADDR,
 VAULT_TOKEN and VAULT_CACERT. An administrator's token is enough for a plan, and a change needs a root token. With the
-directory of a cluster, they log you in as an administrator, unless you pass --with-token. See docs/guides/roles.md.`,
+directory of a cluster, they log you in as an administrator, unless you pass --with-token. See "imagebuild help login-roles".`,
 		Example: `  imagebuild roles list
   imagebuild roles trust new-ca.pem
   imagebuild roles distrust old-ca.pem`,
@@ -62,7 +62,7 @@ func (f *rolesFlags) register(c *cobra.Command) {
 }
 
 func (f *rolesFlags) connect(c *cobra.Command) (*vaultclient.Cluster, error) {
-	const hint = "name the cluster's directory, or set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/guides/roles.md"
+	const hint = "name the cluster's directory, or set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: see imagebuild help login-roles"
 	server, err := clusterOf(c).server(clusterdir.AdminLogin, vaultclient.Needs{Hint: hint})
 	if err != nil {
 		return nil, err
@@ -213,7 +213,7 @@ func newRolesTrustCommand() *cobra.Command {
 		Short: "Add a CA to the roles, before any certificate of that CA is used",
 		Long: `trust adds the CA certificates in FILE to the roles of the nodes, and to every role that shares a CA with them. A
 role with a CA of its own is changed only if you name it with --role. The roles keep their other CAs and all their other
-settings. docs/guides/emergencies.md describes the whole change of a CA.`,
+settings. "imagebuild help new-ca" describes the whole change of a CA.`,
 		Example: `  imagebuild roles trust new-ca.pem
   imagebuild roles trust new-people-ca.pem --role admins --role break-glass`,
 		Args: oneCAFile,
@@ -300,7 +300,8 @@ Each of the flags --nodes, --admins, --break-glass and --rollout creates a role 
 a role that exists, install only adds the CA and the name. Without these flags, it updates the policies of an earlier
 release. It replaces a policy strongroom-* that you have edited. It does not enable audit devices.
 
-With --issuer, it also prepares the cluster to issue the certificates of its nodes, as docs/guides/certificates.md describes.`,
+With --issuer, it also prepares the cluster to issue the certificates of its nodes.
+See "imagebuild help renew-certificates".`,
 		Example: `  imagebuild roles install
   imagebuild roles install --ca ca.pem --nodes '*.nodes.example.net' \
       --admins '*.admins.example.net' --break-glass '*.keyholders.example.net'`,

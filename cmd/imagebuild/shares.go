@@ -25,7 +25,7 @@ func newSharesCommand() *cobra.Command {
 		Use:   "shares",
 		Short: "Fetch your key share or token from the nodes",
 		Long: `A node keeps each new key share, the provisioner's token and a generated root token, encrypted to its owner, until the
-owner has fetched it. The commands require the role holder. See docs/guides/key-holders.md.`,
+owner has fetched it. The commands require the role holder. See "imagebuild help unsealing".`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -220,7 +220,7 @@ The commands unseal, rekey and generate-root decrypt your share by themselves, s
 				return err
 			}
 			if expires, err := time.Parse(time.RFC3339, e.Expires); err == nil && time.Now().After(expires) {
-				h.Say(fmt.Sprintf("%s has expired at %s: docs/guides/roles.md", e, e.Expires))
+				h.Say(fmt.Sprintf("%s has expired at %s: see imagebuild help login-roles", e, e.Expires))
 			}
 			_, err = fmt.Fprintln(c.OutOrStdout(), page.Printable(string(secret)))
 			return err

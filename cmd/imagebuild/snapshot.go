@@ -17,7 +17,7 @@ func newSnapshotCommand() *cobra.Command {
 		Short: "Take, fetch, list, verify and restore the backups of a cluster",
 		Long: `snapshot takes, fetches, lists, verifies and restores the backups of a cluster, and rehearses a restore. They are
 encrypted and the nodes do not have the private key, so verify and restore them where the key is, such as on an
-operator's machine. docs/guides/backup.md and docs/guides/restore.md describe the procedures.`,
+operator's machine. "imagebuild help backups" and "imagebuild help restore" describe the procedures.`,
 		Args:       cobra.NoArgs,
 		SuggestFor: []string{"backup"},
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },

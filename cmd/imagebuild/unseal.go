@@ -45,11 +45,11 @@ With the directory of a cluster, the command also sets up your context, and fetc
 It decrypts the share even if no server needs it, and the nodes record the date.
 
 With --remember, each node's TPM also keeps your share, whether its server is sealed or not. When enough holders have done
-that, the node unseals itself after each start. This is experimental. See docs/guides/self-unseal.md.
+that, the node unseals itself after each start. This is experimental. See "imagebuild help self-unseal".
 
 With --wait the command stays, and gives the share to each server that restarts. It does not unseal a server that
 somebody seals meanwhile. The exit status is 0 if every member is unsealed or has your share. The command requires the
-role holder. See docs/guides/key-holders.md.`,
+role holder. See "imagebuild help unsealing".`,
 		Example: `  imagebuild unseal prod
   imagebuild unseal prod --remember
   imagebuild unseal

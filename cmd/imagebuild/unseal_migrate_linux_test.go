@@ -52,7 +52,7 @@ func (m sealMigration) flagsOf(p *person) string {
 	return " --unchecked --share " + p.envelopes()[0].File
 }
 
-// migrateTo follows docs/guides/seals.md with alice and another holder.
+// migrateTo follows docs/operate/seals.md#change-the-seal with alice and another holder.
 func (m sealMigration) migrateTo(seal string, other *person, outdated ...*person) {
 	m.config.Extra = m.stanzas["transit"]
 	if seal == "shamir" {

@@ -58,7 +58,7 @@ func newSharesForgetCommand() *cobra.Command {
 		Use:   "forget",
 		Short: "Have nodes destroy the shares that their TPMs remember",
 		Long: `forget undoes "imagebuild unseal --remember" for all holders. The servers go on running, and need the key holders after their next
-start. The shares themselves stay valid until a rekey. The command requires the role holder. See docs/guides/self-unseal.md.`,
+start. The shares themselves stay valid until a rekey. The command requires the role holder. See "imagebuild help self-unseal".`,
 		Example: `  imagebuild shares forget --node 10.0.0.11
   imagebuild shares forget --all`,
 		Args: noArguments,

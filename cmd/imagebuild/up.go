@@ -37,7 +37,7 @@ func newUpCommand() *cobra.Command {
 		Long: `up compares a directory of "imagebuild init" with what runs, shows each change, asks, and applies it. It bakes the
 image, starts the machines, unseals them with your key share, and takes and rehearses a backup. After a change of the
 directory it reloads, upgrades, adds or removes nodes. You can interrupt it and run it again, also on another computer.
-docs/start/keep.md describes each task.
+"imagebuild help keep" describes each task.
 
 Exit codes:
   0    The cluster is as the directory describes it.

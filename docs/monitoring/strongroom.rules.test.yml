@@ -93,7 +93,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, hostcheck_join_state: ready}
             exp_annotations:
               summary: n1 has not joined its cluster
-              description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which docs/concepts/membership.md explains."
+              description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which imagebuild help join-states explains."
 
   # A node that lacks a plugin, and one that has kept its disabled seal.
   - interval: 1m
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {severity: warning, instance: n2, phase: done}
             exp_annotations:
               summary: n2 has not finished the change of its seal
-              description: "The server does not unseal itself after a restart until the change is finished. docs/guides/seals.md has the steps."
+              description: "The server does not unseal itself after a restart until the change is finished. For the steps, see imagebuild help change-seal."
 
   # A node that its cluster cannot lose, one that went in time, and one that is not to go.
   - interval: 1m
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, hostcheck_retire_state: leaving}
             exp_annotations:
               summary: n1 cannot complete or watch for its retirement (leaving)
-              description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and docs/concepts/membership.md explains each state."
+              description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and imagebuild help retirement explains each state."
 
   # An agent that is away, one that hangs, and one that works.
   - interval: 1m
@@ -177,7 +177,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, check: api-audit-devices-two, hostcheck_check_status: fail}
-            exp_annotations: {summary: The server of n1 lacks an audit device, description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See docs/guides/logs.md."}
+            exp_annotations: {summary: The server of n1 lacks an audit device, description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See imagebuild help unopened-audit-device."}
 
   # Ends two weeks and a minute, and two weeks less a minute, from the beginning.
   - interval: 1m
@@ -213,19 +213,19 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1, role: admins}
-            exp_annotations: {summary: "The login role admins lacks a CA that n1 uses", description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: docs/guides/emergencies.md#new-ca."}
+            exp_annotations: {summary: "The login role admins lacks a CA that n1 uses", description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: see imagebuild help login-roles."}
       - {alertname: StrongroomRoleCAEnds, eval_time: 1m}
       - alertname: StrongroomRoleCAEnds
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, role: admins}
-            exp_annotations: {summary: "A CA of the login role admins expires within 30 days, or has expired", description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: docs/guides/emergencies.md#new-ca."}
+            exp_annotations: {summary: "A CA of the login role admins expires within 30 days, or has expired", description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: see imagebuild help change-root-ca."}
       - {alertname: StrongroomRolesUnreadable, eval_time: 14m}
       - alertname: StrongroomRolesUnreadable
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "The agent of n1 cannot read the login roles", description: "It has lost its own login (docs/guides/emergencies.md#all-logins-lost), or its policy is that of an earlier release (imagebuild roles install)."}
+            exp_annotations: {summary: "The agent of n1 cannot read the login roles", description: "It has lost its own login (see imagebuild help lost-logins), or its policy is that of an earlier release (imagebuild roles install)."}
       - {alertname: StrongroomRoleLacksCA, eval_time: 12m}
 
   - interval: 1m
@@ -397,7 +397,7 @@ tests:
           - exp_labels: {severity: warning, cluster: eu, sink: "s3:a", reason: other_cluster}
             exp_annotations:
               summary: "s3:a contains 7 archives named eu that are left alone: other_cluster"
-              description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and docs/guides/backup.md says what to do."
+              description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and imagebuild help backup-fails says what to do."
 
   # n1 has a byte less than a tenth, until its disk is enlarged; n2 has a tenth, and a full audit partition.
   - interval: 1m
@@ -420,7 +420,7 @@ tests:
           - exp_labels: {severity: critical, instance: n1, partition: data}
             exp_annotations:
               summary: "The data partition of n1 is nearly full"
-              description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: docs/guides/disks.md."
+              description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: see imagebuild help disk-alerts."
       - {alertname: StrongroomDataPartitionFull, eval_time: 25m}
       - {alertname: StrongroomVarPartitionFull, eval_time: 10m}
       - alertname: StrongroomVarPartitionFull
@@ -429,7 +429,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, partition: var}
             exp_annotations:
               summary: "/var of n1 is nearly full"
-              description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: docs/guides/disks.md."
+              description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: see imagebuild help disk-alerts."
 
   # n1 would be full in two days, and n2 in three weeks. n3 is new, and has received a database that fills a fifth of its partition.
   - interval: 1m
@@ -450,7 +450,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, partition: data}
             exp_annotations:
               summary: "The data partition of n1 will be full within four days"
-              description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/guides/disks.md."
+              description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: see imagebuild help disk-alerts."
 
   # n1 has a byte less than twice its database, and n2 has twice. n3 shares its file system with much else, and its database is small.
   - interval: 1m
@@ -474,7 +474,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, partition: data}
             exp_annotations:
               summary: "The data partition of n1 has too little room for a restore"
-              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/guides/disks.md."
+              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: see imagebuild help disk-alerts."
 
   # The newest backup of the cluster eu, which n2 has taken, is too large for n1 alone. n3 knows a larger one of the past, and n4 is in another cluster.
   - interval: 1m
@@ -498,7 +498,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, partition: data}
             exp_annotations:
               summary: "The data partition of n1 has too little room for a restore"
-              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/guides/disks.md."
+              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: see imagebuild help disk-alerts."
 
   # A partition with a tenth less a byte, and one with a tenth.
   - interval: 1m
@@ -515,7 +515,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: The audit partition of n1 is nearly full
-              description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See docs/guides/logs.md."
+              description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See imagebuild help audit-devices."
 
   # One device fails on one node, both on another.
   - interval: 1m
@@ -532,15 +532,15 @@ tests:
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: An audit device of n1 fails, description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See docs/guides/logs.md."}
+            exp_annotations: {summary: An audit device of n1 fails, description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See imagebuild help audit-devices."}
       - {alertname: StrongroomAuditSinkFails, eval_time: 20m}
       - alertname: StrongroomAuditBlocked
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n2}
-            exp_annotations: {summary: "n2 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See docs/guides/logs.md."}
+            exp_annotations: {summary: "n2 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See imagebuild help audit-devices."}
           - exp_labels: {severity: critical, instance: n3}
-            exp_annotations: {summary: "n3 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See docs/guides/logs.md."}
+            exp_annotations: {summary: "n3 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See imagebuild help audit-devices."}
 
   # The active node's file is silent, a standby's is by right.
   - interval: 1m
@@ -602,7 +602,7 @@ tests:
         eval_time: 11m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "The operators' CA of n1 expires within 30 days", description: "After that, nobody can operate or recover the node. docs/guides/operator-access.md describes how to change the CA."}
+            exp_annotations: {summary: "The operators' CA of n1 expires within 30 days", description: "After that, nobody can operate or recover the node. To change the CA, see imagebuild help change-operator-ca."}
 
   # A watch that stopped, and one that reads what it cannot understand.
   - interval: 1m
@@ -658,20 +658,20 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: The packages of n1 are more than 45 days old, description: "Bake a new image from a current lock file and roll it out, or update the packages of an installed host: docs/guides/monitoring.md#old-images."}
+            exp_annotations: {summary: The packages of n1 are more than 45 days old, description: "Bake a new image from a current lock file and roll it out, or update the packages of an installed host: see imagebuild help old-images."}
       - {alertname: StrongroomServerSupportEnds, eval_time: 1m}
       - alertname: StrongroomServerSupportEnds
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: The support of the server on n1 ends within 90 days, description: "Plan the upgrade to a newer release line: docs/guides/upgrades.md. The server keeps working after that date."}
+            exp_annotations: {summary: The support of the server on n1 ends within 90 days, description: "Plan the upgrade to a newer release line: see imagebuild help upgrade. The server keeps working after that date."}
       - alertname: StrongroomServerUnsupported
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n3, hostcheck_server_support: ended}
-            exp_annotations: {summary: "The server on n3 may get no more fixes (support: ended)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/guides/monitoring.md#old-images."}
+            exp_annotations: {summary: "The server on n3 may get no more fixes (support: ended)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: see imagebuild help old-images."}
           - exp_labels: {severity: warning, instance: n4, hostcheck_server_support: unknown}
-            exp_annotations: {summary: "The server on n4 may get no more fixes (support: unknown)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/guides/monitoring.md#old-images."}
+            exp_annotations: {summary: "The server on n4 may get no more fixes (support: unknown)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: see imagebuild help old-images."}
 
   # A cluster gets one alert for each name, of the highest severity, which continues when the date passes.
   - interval: 1m
@@ -696,27 +696,27 @@ tests:
         eval_time: 16m
         exp_alerts:
           - exp_labels: {severity: warning, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod expires soon, or its renewal is overdue", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.ca of prod expires soon, or its renewal is overdue", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
       - {alertname: StrongroomExpiresSoon, eval_time: 30m}
       - alertname: StrongroomExpiryCritical
         eval_time: 16m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
-            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
       - alertname: StrongroomExpiryCritical
         eval_time: 30m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
-            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
           - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
       - alertname: StrongroomExpiryCritical
         eval_time: 41m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
-            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
           - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
 
   # The alerts for single dates always fire. The warning yields to them for the same node and entry, and the critical alert does not.
   - interval: 1m
@@ -774,7 +774,7 @@ tests:
         eval_time: 61m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, owner: bob, kind: unseal}
-            exp_annotations: {summary: "bob has not fetched a secret (unseal) from n1", description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/guides/key-holders.md."}
+            exp_annotations: {summary: "bob has not fetched a secret (unseal) from n1", description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: see imagebuild help unsealing."}
 
   # A torn rekey, and a node that has looked in the middle of a whole one.
   - interval: 30s
@@ -786,7 +786,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: "n1 has only a part of a rekey", description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: docs/guides/key-holders.md#a-torn-rekey."}
+            exp_annotations: {summary: "n1 has only a part of a rekey", description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: see imagebuild help torn-rekey."}
 
   # A rekey by other means on one node, and another node that nobody enrols.
   - interval: 1m
@@ -799,10 +799,10 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, condition: outdated}
-            exp_annotations: {summary: "The key shares that n1 remembers are outdated", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."}
+            exp_annotations: {summary: "The key shares that n1 remembers are outdated", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: see imagebuild help enrol-tpm."}
       - {alertname: StrongroomNodeNotEnrolled, eval_time: 59m}
       - alertname: StrongroomNodeNotEnrolled
         eval_time: 61m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n2, condition: unenrolled}
-            exp_annotations: {summary: "n2 remembers too few key shares", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."}
+            exp_annotations: {summary: "n2 remembers too few key shares", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: see imagebuild help enrol-tpm."}

@@ -1,4 +1,4 @@
-# Recording and alerting rules for Prometheus: docs/guides/monitoring.md. `promtool test rules strongroom.rules.test.yml` tries each alert.
+# Recording and alerting rules for Prometheus: see imagebuild help monitoring. `promtool test rules strongroom.rules.test.yml` tries each alert.
 #
 # Nodes are scraped by a job named "strongroom" (the agents) and one named "vault" (the servers' own metrics, through the agents).
 # A node whose node.hcl could not be read has no hostcheck_node_info, and so no cluster: the alerts of nodes do without it.
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not joined its cluster"
-          description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which docs/concepts/membership.md explains."
+          description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which imagebuild help join-states explains."
       - alert: StrongroomCannotTakeOver
         expr: hostcheck_takeover_obstacles > 0
         for: 15m
@@ -62,14 +62,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not finished the change of its seal"
-          description: "The server does not unseal itself after a restart until the change is finished. docs/guides/seals.md has the steps."
+          description: "The server does not unseal itself after a restart until the change is finished. For the steps, see imagebuild help change-seal."
       - alert: StrongroomRetirementHeld
         expr: hostcheck_retire_state{hostcheck_retire_state=~"blind|leaving|retired"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot complete or watch for its retirement ({{ $labels.hostcheck_retire_state }})"
-          description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and docs/concepts/membership.md explains each state."
+          description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and imagebuild help retirement explains each state."
       - alert: StrongroomAgentSilent
         expr: up{job="strongroom"} == 0 or time() - hostcheck_last_run_timestamp_seconds > 300
         for: 2m
@@ -94,39 +94,39 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The login role {{ $labels.role }} lacks a CA that {{ $labels.instance }} uses"
-          description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: docs/guides/emergencies.md#new-ca."
+          description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: see imagebuild help login-roles."
       - alert: StrongroomRoleCAEnds
         expr: hostcheck_role_ca_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A CA of the login role {{ $labels.role }} expires within 30 days, or has expired"
-          description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: docs/guides/emergencies.md#new-ca."
+          description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: see imagebuild help change-root-ca."
       - alert: StrongroomRolesUnreadable
         expr: hostcheck_roles_readable == 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The agent of {{ $labels.instance }} cannot read the login roles"
-          description: "It has lost its own login (docs/guides/emergencies.md#all-logins-lost), or its policy is that of an earlier release (imagebuild roles install)."
+          description: "It has lost its own login (see imagebuild help lost-logins), or its policy is that of an earlier release (imagebuild roles install)."
       - alert: StrongroomPackagesOld
         # A monthly bake stays below the limit, with two weeks for its rollout.
         expr: time() - hostcheck_packages_timestamp_seconds > 45 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The packages of {{ $labels.instance }} are more than 45 days old"
-          description: "Bake a new image from a current lock file and roll it out, or update the packages of an installed host: docs/guides/monitoring.md#old-images."
+          description: "Bake a new image from a current lock file and roll it out, or update the packages of an installed host: see imagebuild help old-images."
       - alert: StrongroomServerSupportEnds
         expr: hostcheck_server_support_end_timestamp_seconds - time() < 90 * 86400 > 0
         labels: {severity: warning}
         annotations:
           summary: "The support of the server on {{ $labels.instance }} ends within 90 days"
-          description: "Plan the upgrade to a newer release line: docs/guides/upgrades.md. The server keeps working after that date."
+          description: "Plan the upgrade to a newer release line: see imagebuild help upgrade. The server keeps working after that date."
       - alert: StrongroomServerUnsupported
         expr: hostcheck_server_support{hostcheck_server_support!="supported"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The server on {{ $labels.instance }} may get no more fixes (support: {{ $labels.hostcheck_server_support }})"
-          description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/guides/monitoring.md#old-images."
+          description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: see imagebuild help old-images."
       - alert: StrongroomLicenseEnds
         # Vault Enterprise alone has this figure, among the server's own metrics.
         expr: vault_core_license_expiration_time_epoch - time() < 30 * 86400
@@ -135,7 +135,7 @@ groups:
           summary: "The licence of Vault Enterprise on {{ $labels.instance }} expires within a month, or has expired"
           description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
 
-  # The nodes decide what is due, because that depends on each lifetime: docs/reference/expiry.md.
+  # The nodes decide what is due, because that depends on each lifetime: see imagebuild help expiry.
   # Software and unfetched tokens have alerts of their own.
   - name: strongroom-expiry
     rules:
@@ -166,14 +166,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} of {{ or $labels.cluster $labels.instance }} expires soon, or its renewal is overdue"
-          description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."
+          description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."
       - alert: StrongroomExpiryCritical
         expr: sum without (state) (cluster:hostcheck_expiry_due:count{state!="warning"})
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.name }} of {{ or $labels.cluster $labels.instance }} is about to expire, or has expired"
-          description: "imagebuild node status shows the nodes, the date and the remedy: docs/guides/emergencies.md#something-expires."
+          description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."
       - alert: StrongroomExpiryUnknown
         expr: >-
           count by (instance, name) (hostcheck_expiry_timestamp_seconds{kind="certificate", state="unknown"})
@@ -189,27 +189,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has only a part of a rekey"
-          description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: docs/guides/key-holders.md#a-torn-rekey."
+          description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: see imagebuild help torn-rekey."
       - alert: StrongroomSharesOutstanding
         expr: hostcheck_shares_outstanding > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.owner }} has not fetched a secret ({{ $labels.kind }}) from {{ $labels.instance }}"
-          description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/guides/key-holders.md."
+          description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: see imagebuild help unsealing."
       - alert: StrongroomRememberedSharesUseless
         expr: hostcheck_self_unseal{condition=~"outdated|unreadable"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The key shares that {{ $labels.instance }} remembers are {{ $labels.condition }}"
-          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."
+          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: see imagebuild help enrol-tpm."
       - alert: StrongroomNodeNotEnrolled
         expr: hostcheck_self_unseal{condition="unenrolled"} == 1
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} remembers too few key shares"
-          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."
+          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: see imagebuild help enrol-tpm."
 
   # The audit partition has its alert in the next group. It and /var have no forecast, because rotation frees them again and again.
   - name: strongroom-disks
@@ -220,7 +220,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data partition of {{ $labels.instance }} is nearly full"
-          description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: docs/guides/disks.md."
+          description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: see imagebuild help disk-alerts."
       - alert: StrongroomDataPartitionFillingUp
         # Only after a quarter is used: a new node receives the whole database within minutes, which is no trend.
         expr: >
@@ -230,7 +230,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The data partition of {{ $labels.instance }} will be full within four days"
-          description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/guides/disks.md."
+          description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: see imagebuild help disk-alerts."
       - alert: StrongroomRestoreNeedsRoom
         # The server stores the uploaded snapshot and builds a new database from it before it deletes the old database. Only the node
         # that took a backup knows its size; the size of the database also works for clusters without backups.
@@ -243,14 +243,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The data partition of {{ $labels.instance }} has too little room for a restore"
-          description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/guides/disks.md."
+          description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: see imagebuild help disk-alerts."
       - alert: StrongroomVarPartitionFull
         expr: hostcheck_filesystem_avail_bytes{partition="var"} / hostcheck_filesystem_size_bytes < 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "/var of {{ $labels.instance }} is nearly full"
-          description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: docs/guides/disks.md."
+          description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: see imagebuild help disk-alerts."
 
   - name: strongroom-logs
     rules:
@@ -260,27 +260,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The audit partition of {{ $labels.instance }} is nearly full"
-          description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See docs/guides/logs.md."
+          description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See imagebuild help audit-devices."
       - alert: StrongroomAuditSinkFails
-        # Of the active node alone, and only with a token: docs/guides/monitoring.md. OpenBao has no such figure.
+        # Of the active node alone, and only with a token: see imagebuild help monitoring. OpenBao has no such figure.
         expr: increase(vault_audit_sink_failure[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "An audit device of {{ $labels.instance }} fails"
-          description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See docs/guides/logs.md."
+          description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See imagebuild help audit-devices."
       - alert: StrongroomAuditDeviceMissing
         expr: hostcheck_check_status{check="api-audit-devices-two", hostcheck_check_status="fail"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The server of {{ $labels.instance }} lacks an audit device"
-          description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See docs/guides/logs.md."
+          description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See imagebuild help unopened-audit-device."
       - alert: StrongroomAuditBlocked
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses requests, because all audit devices fail"
-          description: "Restart the machine, so that another node becomes active. See docs/guides/logs.md."
+          description: "Restart the machine, so that another node becomes active. See imagebuild help audit-devices."
       - alert: StrongroomAuditFileSilent
         expr: time() - hostcheck_audit_file_written_timestamp_seconds > 1800 and on (instance) vault_core_active == 1
         for: 5m
@@ -314,7 +314,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The operators' CA of {{ $labels.instance }} expires within 30 days"
-          description: "After that, nobody can operate or recover the node. docs/guides/operator-access.md describes how to change the CA."
+          description: "After that, nobody can operate or recover the node. To change the CA, see imagebuild help change-operator-ca."
       - alert: StrongroomJournalNotShipped
         expr: >
           hostcheck_journal_newest_timestamp_seconds - on (instance) hostcheck_journal_shipped_timestamp_seconds > 60
@@ -343,7 +343,7 @@ groups:
           summary: "{{ $value }} baselines in the cluster {{ $labels.cluster }}"
           description: "The nodes are verified against different baselines. A rollout has stopped halfway, or a node was started from another image."
       - alert: StrongroomToleranceLow
-        # The active node alone has this figure, and only with a token: docs/guides/monitoring.md. Clusters are told apart by the agent on the same
+        # The active node alone has this figure, and only with a token: see imagebuild help monitoring. Clusters are told apart by the agent on the same
         # instance; a node whose agent says no cluster counts for itself.
         expr: max by (cluster) (vault_autopilot_failure_tolerance * on (instance) group_left (cluster) hostcheck_node_info or vault_autopilot_failure_tolerance unless on (instance) hostcheck_node_info) < 1
         for: 10m
@@ -389,7 +389,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.sink }} contains {{ $value }} archives named {{ $labels.cluster }} that are left alone: {{ $labels.reason }}"
-          description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and docs/guides/backup.md says what to do."
+          description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and imagebuild help backup-fails says what to do."
       - alert: StrongroomRecoveryUnproven
         # One member's knowledge is enough. A date in the future counts as 0.
         expr: >-

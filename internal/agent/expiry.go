@@ -159,7 +159,7 @@ const (
 func (a *Agent) softwareDates() []expiry.Entry {
 	packages := expiry.Entry{
 		Kind: expiry.Software, Name: "image.packages",
-		Remedy: "bake an image from a current lock file, and roll it out: docs/guides/monitoring.md#old-images",
+		Remedy: "bake an image from a current lock file, and roll it out: see imagebuild help old-images",
 	}
 	if a.dates.packages.IsZero() {
 		packages = packages.NoExpiry("the image does not state their date")
@@ -174,7 +174,7 @@ func (a *Agent) softwareDates() []expiry.Entry {
 	return []expiry.Entry{packages, {
 		Kind: expiry.Software, Name: "image.server-support",
 		Expires: a.dates.support, WarningAt: a.dates.support.Add(-supportNotice),
-		Remedy: "upgrade to a newer release line: docs/guides/upgrades.md",
+		Remedy: "upgrade to a newer release line: see imagebuild help upgrade",
 	}}
 }
 

@@ -40,7 +40,7 @@ func (b *balanced) judged(v check.Verdict) {
 	b.exporter.SetGateReport(verdict(control.StageRun, v))
 }
 
-// TestLoadBalancer has a real HAProxy ask real nodes, with the configuration of docs/guides/load-balancer.md.
+// TestLoadBalancer has a real HAProxy ask real nodes, with the configuration of docs/operate/network.md#put-a-load-balancer-in-front.
 func TestLoadBalancer(t *testing.T) {
 	haproxy, err := exec.LookPath("haproxy")
 	if err != nil {

@@ -69,7 +69,7 @@ func (a *Agent) readRoles(ctx context.Context) (_ []roles.State, read int, _ err
 func roleDates(all []roles.Role, chain []*x509.Certificate) []expiry.Entry {
 	entries := []expiry.Entry{}
 	for _, r := range all {
-		e := expiry.Entry{Name: "role/" + r.Name, Remedy: "add the new CA with `imagebuild roles trust`: docs/guides/emergencies.md#new-ca"}
+		e := expiry.Entry{Name: "role/" + r.Name, Remedy: "add the new CA with `imagebuild roles trust`: see imagebuild help login-roles"}
 		entries = append(entries, e.Bundle(r.CAs, chain)...)
 	}
 	return entries

@@ -29,7 +29,7 @@ func SnapshotSource(ctx context.Context, id node.Identity, addr, credentials str
 		var err error
 		if given, err = references.Line(ctx, id.Snapshot.Token); err != nil {
 			return nil, hints.With(fmt.Errorf("cannot read the token for snapshots: %w", err),
-				"provide the credential, or add an auth block to node.hcl: docs/guides/backup.md")
+				"provide the credential, or add an auth block to node.hcl: see imagebuild help backup-permissions")
 		}
 	}
 	m := readMaterial(credentials, log)

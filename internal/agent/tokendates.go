@@ -20,7 +20,7 @@ const tokenInterval = 10 * time.Minute
 func givenToken(name string) expiry.Entry {
 	return expiry.Entry{
 		Kind: expiry.Token, Name: name, Renews: true,
-		Remedy: "give the node a new periodic token: docs/guides/roles.md#create-tokens-for-nodes",
+		Remedy: "give the node a new periodic token: see imagebuild help create-roles",
 	}
 }
 

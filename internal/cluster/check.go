@@ -115,7 +115,7 @@ func (s serverState) compare(own expectation) *problem {
 	case s.removed:
 		return &problem{"was removed from its cluster", "remove it from node.hcl or DNS", true}
 	case s.migration:
-		return &problem{"is changing its seal", "finish the change before you add a node (docs/guides/seals.md)", false}
+		return &problem{"is changing its seal", "finish the change before you add a node (see imagebuild help change-seal)", false}
 	case s.sealed:
 		return &problem{"is sealed", "unseal it", false}
 	case s.clockKnown && s.clock.Abs() > maxSkew:

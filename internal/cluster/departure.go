@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-const lockHint = "enable the engine, vault secrets enable -path=strongroom -version=2 kv, and give the agents' token the policy strongroom-agent (docs/guides/members.md)"
+const lockHint = "enable the engine, vault secrets enable -path=strongroom -version=2 kv, and give the agents' token the policy strongroom-agent (see imagebuild help policies)"
 
 // activeNode sends requests with the agent's token through the local server, which forwards them.
 type activeNode struct{ j *Joiner }
@@ -33,7 +33,7 @@ func (j *Joiner) departure(done func(string)) *quorum.Removal {
 // depart makes one attempt to run act, which costs the cluster this voter.
 func (j *Joiner) depart(ctx context.Context, d *quorum.Removal, act func(context.Context) error) error {
 	if err := j.token(ctx); err != nil {
-		return failed("see docs/guides/members.md for the agent's token", "removing a peer needs a token: %v", err)
+		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %v", err)
 	}
 	return j.explain(d.Run(ctx, act))
 }

@@ -7,7 +7,7 @@
 //
 // A node that is already a member skips from local to unseal or listed. On OpenBao, listed leads through promote once.
 // Each step reads the current state from the servers, and every attempt begins at gate, so a join can be interrupted
-// at any point. The section "States" of docs/concepts/membership.md describes each state.
+// at any point. The section "States" of docs/concepts/cluster.md describes each state.
 //
 // The packages below this one cover the rest of a cluster's life:
 //

@@ -22,7 +22,7 @@ func forwarded(ctx context.Context, pace time.Duration, request func(context.Con
 // tokenHint is for a request that failed with the agent's token.
 func tokenHint(err error) string {
 	if vault.StatusCode(err) == http.StatusForbidden {
-		return "give the agent's token the policy of docs/reference/node-config.md"
+		return "give the agent's token the policy strongroom-agent: see imagebuild help policies"
 	}
 	return contactHint
 }

@@ -139,7 +139,7 @@ type pass struct {
 // step does the work of a state and returns the next one.
 type step func(*Joiner, context.Context, *pass) (State, error)
 
-// steps is the state machine. docs/concepts/membership.md draws it.
+// steps is the state machine. docs/concepts/cluster.md draws it.
 var steps = map[State]step{
 	Gate:    (*Joiner).gate,
 	API:     (*Joiner).api,

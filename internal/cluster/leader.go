@@ -88,7 +88,7 @@ func (j *Joiner) checkConflict(ctx context.Context, p *pass) error {
 	client := j.clientOf(p.leader)
 	if err := j.Session.Keep(limited, client); err != nil && !j.Session.HasToken() {
 		if j.NonVoters {
-			return failed("create the login role before the node joins: docs/guides/members.md", "this node would join as a non-voter and never be promoted: %v", err)
+			return failed("create the login role before the node joins: see imagebuild help create-roles", "this node would join as a non-voter and never be promoted: %v", err)
 		}
 		j.Log.WarnContext(ctx, "joining without a check for duplicate members", "error", err)
 		return nil

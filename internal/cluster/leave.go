@@ -106,7 +106,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return failed("unseal it, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server is not an unsealed member")
 	}
 	if err := j.token(ctx); err != nil {
-		return failed("see docs/guides/members.md for the agent's token", "removing a peer needs a token: %v", err)
+		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %v", err)
 	}
 	if how.RiskQuorum {
 		err = j.forceRetire(ctx, how)

@@ -41,7 +41,7 @@ func threeNodes(t *testing.T, p product) *world {
 func now(done func(string)) Retirement    { return Retirement{Done: done} }
 func anyway(done func(string)) Retirement { return Retirement{Done: done, RiskQuorum: true} }
 
-// haveTurns does what docs/guides/members.md tells the operator to do.
+// haveTurns does what docs/operate/machines.md tells the operator to do.
 func (w *world) haveTurns(asked *member) {
 	w.t.Helper()
 	if err := asked.root().Sys().Mount("strongroom", &api.MountInput{Type: "kv", Options: map[string]string{"version": "2"}}); err != nil {
@@ -101,7 +101,7 @@ func (m *member) withCertificate(o *Options) {
 	o.Session = NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, own)
 }
 
-// letNodesLogIn does what docs/guides/members.md tells the operator to do.
+// letNodesLogIn does what docs/operate/machines.md tells the operator to do.
 func (w *world) letNodesLogIn(t *testing.T, leader *member) {
 	t.Helper()
 	root := leader.root()

@@ -12,7 +12,7 @@ import (
 func (j *Joiner) removed(ctx context.Context, p *pass, own serverState) error {
 	listed, known := j.leaderLists(ctx, own)
 	if !listed && (known || !j.mayRestart(own)) {
-		return refuse(resetHint+": a removed id cannot join again (docs/guides/members.md)",
+		return refuse(resetHint+": a removed id cannot join again (see imagebuild help reset-node)",
 			"this node was removed from its cluster")
 	}
 	p.staleRemoval = true

@@ -18,10 +18,10 @@ func (j *Joiner) noteSeal(own serverState) {
 func (j *Joiner) awaitsKeyHolders(own serverState) error {
 	switch {
 	case own.migration:
-		return failed("have the key holders run imagebuild unseal --migrate, or vault operator unseal -migrate at this node (docs/guides/seals.md)",
+		return failed("have the key holders run imagebuild unseal --migrate, or vault operator unseal -migrate at this node (see imagebuild help change-seal)",
 			"the server is sealed and waits for its key holders, because its seal is being changed to %s", own.seal)
 	case own.seal != "shamir" && j.Status().SealChange != "":
-		return failed("remove the disabled seal block from node.hcl, or unseal with the recovery keys (docs/guides/seals.md)",
+		return failed("remove the disabled seal block from node.hcl, or unseal with the recovery keys (see imagebuild help change-seal)",
 			"the seal has been changed, but the server does not unseal itself while node.hcl contains the disabled seal")
 	}
 	return nil

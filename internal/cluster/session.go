@@ -181,7 +181,7 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 		if hasAnswered := vault.StatusCode(err) != 0; !hasAnswered {
 			return hints.With(failure, "check that the server runs, and that its machine is not overloaded")
 		}
-		return hints.With(failure, "the role has to exist, with the CA and the names of this node's certificate: docs/guides/members.md")
+		return hints.With(failure, "the role has to exist, with the CA and the names of this node's certificate: see imagebuild help login-roles")
 	}
 	if response.Auth.Token == "" {
 		return fmt.Errorf("cannot log in by certificate at auth/%s: the response has no token", mount)

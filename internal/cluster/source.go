@@ -57,7 +57,7 @@ func (s *Source) Read(ctx context.Context, path string, out any) error {
 // Open starts a snapshot. Only its content shows whether the archive is complete: a server that fails half-way has sent status 200 before.
 func (s *Source) Open(ctx context.Context) (io.ReadCloser, error) {
 	const path = "sys/storage/raft/snapshot"
-	const hint = "give the token the policy of docs/guides/backup.md: read on " + path
+	const hint = "give the token a policy with read on " + path + ": see imagebuild help backup-permissions"
 	if err := s.session.Keep(ctx, s.server); err != nil && !s.session.HasToken() {
 		return nil, err
 	}

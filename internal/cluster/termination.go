@@ -62,7 +62,7 @@ func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error
 }
 
 const heldHint = "start and unseal the members; if you do not need the data, end the delay in the cloud: " +
-	"docs/guides/members.md#when-the-machine-is-terminated"
+	"see imagebuild help retire-block"
 
 // excludeJoin waits for a join that is under way, and keeps another from beginning until unlock is called. It does not
 // wait for a bootstrap, which holds the lock for minutes while it waits for the other members.

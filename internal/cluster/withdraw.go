@@ -24,7 +24,7 @@ func (j *Joiner) Withdraw(ctx context.Context, done func(string), stop func(cont
 		return stop(ctx)
 	case own.migration:
 		return &Refusal{Kind: ByQuorum, Reason: "the seal is being changed, and the cluster needs every member for that",
-			hint: "finish the change first (docs/guides/seals.md)"}
+			hint: "finish the change first (see imagebuild help change-seal)"}
 	case own.sealed:
 		candidates, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
 		if leader, _ := choose(ctx, j.Identity, candidates, expectation{via: j.routes()}); leader == nil {

@@ -154,9 +154,9 @@ func (r *Run) UnreachableHint(ctx context.Context, v View, n Node) string {
 	case v.Serves(), hasNeverServed:
 		hint += "run " + r.UpCommand("--replace-machine", n.Name)
 	case slices.ContainsFunc(v.Nodes, Node.Answers):
-		hint += "replace it when the others serve; if they are too few for that, follow docs/guides/recover-quorum.md"
+		hint += "replace it when the others serve; if they are too few for that, see imagebuild help lost-quorum"
 	default:
-		hint = "if all machines are lost for good, follow docs/start/keep.md#restore-a-lost-cluster"
+		hint = "if all machines are lost for good, see imagebuild help restore"
 	}
 	if isLab := v.Location.Proxy != ""; isLab {
 		return r.Dir.Command("lab heal") + " reconnects a node that was cut off; " + hint

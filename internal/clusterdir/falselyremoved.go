@@ -11,7 +11,7 @@ import (
 var falseRemoval = readiness.Cause{
 	Kind:    readiness.FailingJoin,
 	Problem: "the server has wrongly taken itself for removed, and cannot be unsealed after any start",
-	Remedy:  "replace the machine, so that it joins anew, and see docs/guides/members.md#a-member-reports-that-it-was-removed",
+	Remedy:  "replace the machine, so that it joins anew: see imagebuild help known-issues",
 }
 
 // IsFalselyRemoved reports whether a member has wrongly taken itself for removed, and so will never accept a key share again. It

@@ -37,7 +37,7 @@ func (v View) servesWithout(n Node) bool {
 func (v View) LeftOut(d Directory, name string) error {
 	hint := "do not unseal it, and erase it with " + d.Command("up", "--replace-machine", name)
 	if !v.Serves() {
-		hint = "bring the recovered nodes back first; if they are lost, see docs/guides/recover-quorum.md"
+		hint = "bring the recovered nodes back first; if they are lost, see imagebuild help lost-quorum"
 	}
 	return hints.With(fmt.Errorf("%s is not a member, and could form a second cluster with the data on its disk", name), hint)
 }
@@ -58,7 +58,7 @@ func (v View) leftOutTask(d Directory, n Node) Task {
 }
 
 // LeftOutWrites says how to save what only such a machine has stored.
-const LeftOutWrites = "Its disk may contain writes that the cluster lacks: docs/guides/recover-quorum.md#bring-back-a-member-that-was-left-out"
+const LeftOutWrites = "Its disk may contain writes that the cluster lacks: see imagebuild help left-out-members"
 
 // RecordRecoveries adds to the directory's record of recoveries, so that the other copies of the directory get it too.
 func (d Directory) RecordRecoveries(seen leftout.Record) error {

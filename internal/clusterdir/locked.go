@@ -23,7 +23,7 @@ func (v View) unlocks(dir Directory) []Task {
 	}
 	if len(ready) > 0 {
 		text := fmt.Sprintf("On %s, the data is locked, probably because the firmware, its keys or the TPM have changed. "+
-			"An admin must unlock it: see docs/guides/firmware.md.", strings.Join(ready, ", "))
+			"An admin must unlock it: see imagebuild help unlock-node.", strings.Join(ready, ", "))
 		tasks = append(tasks, Task{text, []string{dir.unlockCommand()}})
 	}
 	return tasks

@@ -17,6 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
+const projectURL = "https://github.com/strongroom/strongroom/blob/main/"
+
 var (
 	links    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headings = regexp.MustCompile(`(?m)^#{1,6} (.+)$`)
@@ -36,7 +38,8 @@ func anchors(text string) map[string]bool {
 
 // Every link of the documentation leads to a file that is there, and to a heading that is in it; every page is in the index.
 func TestLinks(t *testing.T) {
-	pages := docstest.Pages(t, "../..")
+	pages := append(docstest.Pages(t, "../.."), docstest.Read(t, "../..",
+		"CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "hardening/CONTROLS.md", "modules/*/README.md", "examples/*/README.md")...)
 	text := map[string]string{}
 	for _, p := range pages {
 		text[p.Name] = p.Text
@@ -44,7 +47,7 @@ func TestLinks(t *testing.T) {
 	index := map[string]bool{}
 	for _, p := range pages {
 		for _, m := range links.FindAllStringSubmatch(p.Text, -1) {
-			u, err := url.Parse(m[1])
+			u, err := url.Parse(strings.Replace(m[1], projectURL, "/", 1))
 			if err != nil {
 				t.Errorf("%s: %s: %v", p.Name, m[1], err)
 				continue
@@ -53,11 +56,10 @@ func TestLinks(t *testing.T) {
 				continue
 			}
 			target := p.Name
-			if u.Path != "" {
+			if fromRoot, ok := strings.CutPrefix(u.Path, "/"); ok {
+				target = fromRoot
+			} else if u.Path != "" {
 				target = filepath.Join(filepath.Dir(p.Name), u.Path)
-			}
-			if isSignpost(target) {
-				t.Errorf("%s links to the signpost %s: link to the page that it leads to", p.Name, m[1])
 			}
 			if p.Name == "docs/README.md" {
 				index[target] = true
@@ -72,7 +74,7 @@ func TestLinks(t *testing.T) {
 		}
 	}
 	for _, p := range pages {
-		if p.Name != "README.md" && p.Name != "docs/README.md" && !isSignpost(p.Name) && !index[p.Name] {
+		if strings.HasPrefix(p.Name, "docs/") && p.Name != "docs/README.md" && !index[p.Name] {
 			t.Errorf("%s is not in docs/README.md", p.Name)
 		}
 	}
@@ -82,9 +84,6 @@ func TestLinks(t *testing.T) {
 func TestSnippets(t *testing.T) {
 	parsed := map[string]int{}
 	for _, p := range docstest.Pages(t, "../..") {
-		if p.IsHelp() {
-			continue // calls of the program's own examples, which its help is held to
-		}
 		for _, b := range p.Blocks() {
 			var err error
 			switch b.Language {

@@ -36,7 +36,7 @@ func layer(t *testing.T, name string) int {
 	switch top {
 	case "cmd", "tools":
 		return -1
-	case "modules", "docs": // init writes the modules and the alerting rules into a directory.
+	case "modules", "docs": // init writes the modules and the alerting rules into a directory, and help prints the manual.
 		return slices.Index(layers, "clusterdir")
 	case "hardening", "systemd":
 		return slices.Index(layers, "catalogue")

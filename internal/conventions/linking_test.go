@@ -66,7 +66,7 @@ func TestOnlyAcceptedLibrariesBringExecAndTemplatesIntoHostcheck(t *testing.T) {
 	}
 }
 
-// budgets limit the size of the programs. "The size of imagebuild" in docs/development/decisions.md explains what makes them jump.
+// budgets limit the size of the programs. "The size of imagebuild" in docs/development/code.md#design-decisions explains what makes them jump.
 var budgets = []struct {
 	program   string
 	megabytes int64
@@ -78,7 +78,7 @@ var budgets = []struct {
 		"text/template.(*state).evalField",
 		"github.com/aws/aws-sdk-go-v2/service/s3.(*Client).PutBucketWebsite",
 	}},
-	{"imagebuild", 76, []string{
+	{"imagebuild", 77, []string{
 		"github.com/aws/aws-sdk-go-v2/service/ec2.(*Client).CreateVpc",
 		"github.com/aws/aws-sdk-go-v2/service/autoscaling.(*Client).PutScalingPolicy",
 		"github.com/stmcginnis/gofish.(*Service).Chassis",

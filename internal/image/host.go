@@ -133,9 +133,9 @@ func requireSubordinateIDs() error {
 func namespaceHint(output string) string {
 	switch {
 	case strings.Contains(output, "_map failed"):
-		return "in a container without CAP_SYS_ADMIN: setcap cap_setuid=ep /usr/bin/newuidmap; setcap cap_setgid=ep /usr/bin/newgidmap, and no set-user-ID bit on either (docs/guides/packer.md)"
+		return "in a container without CAP_SYS_ADMIN: setcap cap_setuid=ep /usr/bin/newuidmap; setcap cap_setgid=ep /usr/bin/newgidmap, and no set-user-ID bit on either (see imagebuild help ci)"
 	case strings.Contains(output, "mount /proc failed"):
-		return "in a container: --security-opt systempaths=unconfined (Podman: unmask=ALL), since a masked /proc cannot be mounted again (docs/guides/packer.md)"
+		return "in a container: --security-opt systempaths=unconfined (Podman: unmask=ALL), since a masked /proc cannot be mounted again (see imagebuild help ci)"
 	}
 	if os.Geteuid() == 0 {
 		return "in a container, add CAP_SYS_ADMIN; on a host, check the seccomp and AppArmor profile of this process"
@@ -149,7 +149,7 @@ func namespaceHint(output string) string {
 			return s.hint
 		}
 	}
-	return "in a container: --security-opt seccomp=unconfined --security-opt apparmor=unconfined (docs/guides/packer.md)"
+	return "in a container: --security-opt seccomp=unconfined --security-opt apparmor=unconfined (see imagebuild help ci)"
 }
 
 // memoryAvailable returns MemAvailable in bytes, at most the limit of the control group. It returns 0 if that is unknown, so that the caller

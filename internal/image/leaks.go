@@ -14,7 +14,7 @@ import (
 // leakCache is the cache file with the digests of files in which earlier bakes found no secrets.
 const leakCache = "leaks"
 
-const allowHint = "to keep a finding in the image, allow it with an allow_leak block: path, kind and reason (docs/guides/image-verification.md)"
+const allowHint = "to keep a finding in the image, allow it with an allow_leak block: path, kind and reason (see imagebuild help leaked-secrets)"
 
 // mostLeaks limits the findings in an error.
 const mostLeaks = 20

@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-// RootFilesystem packs the finished tree into a squashfs with zstd at level 3: see docs/development/decisions.md.
+// RootFilesystem packs the finished tree into a squashfs with zstd at level 3: see docs/development/code.md#design-decisions.
 func (a *Assembly) RootFilesystem(ctx context.Context) error {
 	return a.step(ctx, stepRootFilesystem, stepFinalize, func(ctx context.Context) error {
 		err := a.box.run(a.box.command(ctx, rootFilesystemArgs(a.box.path(treeDir), a.box.path("root.squashfs"), a.spec.Epoch.Unix())...))

@@ -104,7 +104,7 @@ func (l *ClientListener) check(at *hclfile.Block) {
 	}
 	l.ACME.check(at.Block("acme"))
 	if l.ACME.AccountKey == "" {
-		at.Fail(at.Block("acme").Start(), "set it to a reference to a private key, the same on all nodes: docs/guides/listeners.md#by-acme",
+		at.Fail(at.Block("acme").Start(), "set it to a reference to a private key, the same on all nodes: see imagebuild help client-acme",
 			"client_listener: acme requires account_key, because the authority may reach any node by the shared name")
 	}
 	l.ACME.ForClients = true

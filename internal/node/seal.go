@@ -52,7 +52,7 @@ func ChooseSeal(seals []Seal, blocks []*hclfile.Block) Seal {
 		case s.Disabled:
 			disabled = s
 		case enabled != nil:
-			at.Fail(at.Start(), "to change the seal, set disabled = true in the old block (docs/guides/seals.md)",
+			at.Fail(at.Start(), "to change the seal, set disabled = true in the old block (see imagebuild help change-seal)",
 				"duplicate seal block")
 		default:
 			enabled = s

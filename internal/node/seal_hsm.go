@@ -88,7 +88,7 @@ func fitSeals(seals []Seal, blocks []*hclfile.Block, image Image) {
 		switch named := s.Options["lib"]; {
 		case s.Type != "pkcs11":
 		case library == "":
-			at.Fail(at.Start(), "bake the library, and set the parameter "+plugins.LibraryParameter+" (docs/guides/hsm.md)",
+			at.Fail(at.Start(), "bake the library, and set the parameter "+plugins.LibraryParameter+" (see imagebuild help hsm)",
 				`seal "pkcs11": the image contains no PKCS#11 library`)
 		case named != "" && named != library:
 			at.Fail(at.Key("lib"), "remove lib, or bake an image with another "+plugins.LibraryParameter,

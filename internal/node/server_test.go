@@ -62,7 +62,7 @@ func TestServerBlockRefusesWithLineReasonAndRemedy(t *testing.T) {
 		`disable_mlock = false`:                                                   {"is set by the node", "memory_lock"},
 		`plugin_directory = "/etc/plugins"`:                                       {"is set by the node", "plugin block"},
 		`hsm "pkcs11" { pin = "hunter2" }`:                                        {"seal is set by the node", "top level of node.hcl"},
-		`backend "consul" { token = "hunter2" }`:                                  {"storage.consul is set by the node", "docs/guides/move.md"},
+		`backend "consul" { token = "hunter2" }`:                                  {"storage.consul is set by the node", "imagebuild help move-storage"},
 		`storage "raft" { retry_join { leader_api_addr = "x" } }`:                 {"retry_join is set by the node", "join block"},
 		`storage "raft" { autopilot_update_interval = "1m" }`:                     {"more than autopilot_reconcile_interval", "set both"},
 		`storage "raft" { } storage "raft" { }`:                                   {"is there twice", "keep one"},

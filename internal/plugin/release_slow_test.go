@@ -75,7 +75,7 @@ func checkRelease(t *testing.T, selection string, platforms ...string) {
 	shell("test -s node/manifest.json")
 }
 
-// docs/guides/packer.md, without this project's files: install the plugin from its zip, copy the first template of the page, bake.
+// docs/standalone/packer.md, without this project's files: install the plugin from its zip, copy the first template of the page, bake.
 func TestBakeFromRelease(t *testing.T) {
 	dist, dir := makeRelease(t), t.TempDir()
 	var template string

@@ -31,5 +31,5 @@ func (u *up) checkSeal(record clusterdir.Record) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("up does not change the seal: the cluster has %q, and %s describes %q", record.Seal, u.Dir, wanted),
-		"undo the change, or follow docs/guides/seals.md#with-a-directory")
+		"undo the change, or see imagebuild help change-seal")
 }

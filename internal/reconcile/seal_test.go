@@ -23,7 +23,7 @@ func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
 		f.record.Seal = "shamir"
 		must.NoError(t, u.recordSeal(&f))
 		f.machines.Prepare = actions(kindProvision, named("Apply")...)
-		requireError(t, u.plan(f).blocked, "docs/guides/seals.md")
+		requireError(t, u.plan(f).blocked, "imagebuild help change-seal")
 	}
 	f := observedState{view: v, record: clusterdir.Record{Seal: "shamir"}}
 	must.NoError(t, u.recordSeal(&f))

@@ -1,5 +1,5 @@
 // Package vault is the client of a server's HTTP API, Vault's or OpenBao's: this node's own server or another member of its cluster.
 //
 // Unlike hashicorp/vault/api it reads no environment variables, follows no redirects, bounds every response, and wipes the buffers that held one.
-// docs/development/decisions.md compares the two.
+// docs/development/code.md#design-decisions compares the two.
 package vault

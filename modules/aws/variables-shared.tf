@@ -1,4 +1,4 @@
-# The variables that the modules of all clouds have. ../node-config validates them, and docs/reference/modules.md describes them.
+# The variables that the modules of all clouds have. ../node-config validates them, and modules/README.md describes them.
 
 variable "name" {
   description = "The name of the cluster."

@@ -1,4 +1,4 @@
-# The modules for the clouds pass their variables of the same names on, so each rule exists once. docs/reference/modules.md
+# The modules for the clouds pass their variables of the same names on, so each rule exists once. modules/README.md
 # describes the variables. A rule that compares two variables is a precondition in outputs.tf.
 
 variable "cloud" {

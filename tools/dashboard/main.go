@@ -65,7 +65,7 @@ func build() (dashboard.Dashboard, error) {
 	}
 	d := dashboard.NewDashboardBuilder("Strongroom").
 		Uid("strongroom").
-		Description("Vault and OpenBao nodes that run the Strongroom agent (hostcheck). The metrics are documented in docs/reference/metrics.md.").
+		Description("Vault and OpenBao nodes that run the Strongroom agent (hostcheck). For the metrics, see imagebuild help metrics.").
 		Tags([]string{"strongroom", "vault", "openbao"}).
 		Timezone("utc").
 		Refresh("30s").

@@ -1,4 +1,4 @@
-// Command kinds generates docs/reference/kinds.md, the reference of the kinds of resources, from the types and comments of
+// Command kinds generates hardening/KINDS.md, the reference of the kinds of resources, from the types and comments of
 // internal/catalogue/resource. tools/generate runs it in the root directory of the project.
 package main
 
@@ -46,7 +46,7 @@ resources:
   - sysctl: {name: kernel.kptr_restrict, value: "2"}
 ~~~
 
-[Add controls of your own](../guides/controls.md#add-controls-of-your-own) explains the rest of a control. Where a field takes
+[Add controls of your own](../docs/operate/image.md#add-controls-of-your-own) explains the rest of a control. Where a field takes
 patterns, they have the syntax of Go's [path.Match](https://pkg.go.dev/path#Match), such as ~*.key~.
 `
 
@@ -85,7 +85,7 @@ func write(w io.Writer, root string) error {
 
 // usedBy links to the first of the controls that use a kind, and counts them.
 func usedBy(ids []string) string {
-	link := fmt.Sprintf("[`%s`](../../hardening/CONTROLS.md#%[1]s)", ids[0])
+	link := fmt.Sprintf("[`%s`](CONTROLS.md#%[1]s)", ids[0])
 	if len(ids) == 1 {
 		return "The control " + link + " uses this kind."
 	}

@@ -10,7 +10,7 @@ import (
 
 // The committed reference is up to date.
 func TestReferenceOfKindsIsFresh(t *testing.T) {
-	committed, err := os.ReadFile("../../docs/reference/kinds.md")
+	committed, err := os.ReadFile("../../hardening/KINDS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,7 +19,7 @@ func TestReferenceOfKindsIsFresh(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out.String() != string(committed) {
-		t.Error("docs/reference/kinds.md is stale: run make generate")
+		t.Error("hardening/KINDS.md is stale: run make generate")
 	}
 	for _, kind := range resource.Kinds {
 		if !strings.Contains(out.String(), "\n## `"+kind.Name+"`\n") {

@@ -22,7 +22,7 @@ func (s NodeStatus) bindingFindings() (out []string) {
 		return nil
 	}
 	if s.Binding.Problem != "" {
-		out = append(out, "the node could not bind its data anew, see docs/guides/firmware.md: "+s.Binding.Problem)
+		out = append(out, "the node could not bind its data anew (see imagebuild help firmware): "+s.Binding.Problem)
 	}
 	a := s.Binding.Announced
 	if a == nil {

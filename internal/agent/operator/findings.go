@@ -39,7 +39,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	}
 	if s.Verdict != nil {
 		for _, path := range s.Verdict.UnusedAuditDevices {
-			add("the server runs without the audit device %s, which it could not open: see docs/guides/logs.md", path)
+			add("the server runs without the audit device %s, which it could not open: see imagebuild help unopened-audit-device", path)
 		}
 	}
 	if s.Server.Unseal != nil {
@@ -80,7 +80,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 		add("the node's clock shows %s", s.Time.UTC().Format(time.RFC3339))
 	}
 	if s.lacksTimeServer() {
-		add("the clock follows no time server, and nodes do not use those of DHCP: see docs/guides/network.md#time-servers")
+		add("the clock follows no time server, and nodes do not use those of DHCP: see imagebuild help time-servers")
 	}
 	for _, p := range s.Problems {
 		add("a part of the status is missing: %s", p)
@@ -101,7 +101,7 @@ func (s NodeStatus) lacksTimeServer() bool {
 func (u UnsealStatus) finding() string {
 	remedy := "key holders give theirs with `imagebuild unseal`"
 	if u.Migration {
-		remedy = "its seal is being changed, see docs/guides/seals.md"
+		remedy = "its seal is being changed: see imagebuild help change-seal"
 	}
 	return fmt.Sprintf("the server is sealed, and has %d of %d shares: %s", u.Progress, u.Required, remedy)
 }
@@ -122,7 +122,7 @@ func (s SharesStatus) findings() (out []string) {
 		out = append(out, fmt.Sprintf("%s (%s) has not been fetched", o.Description, o.ID))
 	}
 	if len(out) > 0 {
-		out = append(out, "keep this node until each owner has run `imagebuild shares fetch`: docs/guides/key-holders.md")
+		out = append(out, "keep this node until each owner has run `imagebuild shares fetch`: see imagebuild help unsealing")
 	}
 	for _, c := range s.Ceremonies {
 		out = append(out, fmt.Sprintf("a %s is in the stage %s, with %d of %d shares: see `imagebuild %[1]s status`",

@@ -12,8 +12,8 @@ import (
 
 // The errors that a client can recognize with [errors.Is]. A node may append details after a colon.
 var (
-	ErrNoSnapshotBlock = Errorf(Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
-	ErrNoClusterIssuer = Errorf(Refused, "add it to the tls block, as docs/reference/node-config.md describes",
+	ErrNoSnapshotBlock = Errorf(Refused, "add one (see imagebuild help backups)", "node.hcl has no snapshot block")
+	ErrNoClusterIssuer = Errorf(Refused, "add it to the tls block (see imagebuild help issuer-cluster)",
 		`this node does not make its own key, because its node.hcl has no issuer "cluster"`)
 	ErrJournal     = Errorf(Failed, "", "cannot read the journal")
 	ErrStillSealed = ErrorOf(keyshares.ErrStillSealed)

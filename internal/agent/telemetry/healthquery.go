@@ -76,7 +76,7 @@ func healthParameters() []string {
 }
 
 // code is the status code for a state. It is that of Vault, with one exception: without a parameter for it, a standby has the code of the
-// active node. docs/reference/endpoints.md gives the reasons.
+// active node. docs/reference/metrics.md#endpoints gives the reasons.
 func (q healthQuery) code(s healthState) int {
 	code, given := q.codes[s.parameter]
 	if s.okay != "" {

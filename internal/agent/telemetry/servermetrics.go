@@ -13,7 +13,7 @@ func serverMetrics(fetch func(context.Context) (io.ReadCloser, error), log *slog
 	turn := make(chan struct{}, 1)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fetch == nil {
-			http.Error(w, "the agent has no token for the server's API: see docs/guides/monitoring.md", http.StatusServiceUnavailable)
+			http.Error(w, "the agent has no token for the server's API: see imagebuild help policies", http.StatusServiceUnavailable)
 			return
 		}
 		select {

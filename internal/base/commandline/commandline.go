@@ -51,7 +51,7 @@ func flagMistake(c *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "" {
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden && resembles(unknown.GetSpecifiedName(), f.Name) {
+			if !f.Hidden && Resembles(unknown.GetSpecifiedName(), f.Name) {
 				similar = append(similar, "--"+f.Name)
 			}
 		})
@@ -59,7 +59,7 @@ func flagMistake(c *cobra.Command, err error) error {
 	return mistake(c, err, similar)
 }
 
-// unknownCommand suggests the commands below c whose name resembles the word, or that list it in SuggestFor.
+// unknownCommand suggests the commands below c whose name Resembles the word, or that list it in SuggestFor.
 func unknownCommand(c *cobra.Command, word string) error {
 	var similar []string
 	for level := c.Commands(); len(level) > 0 && len(similar) == 0; {
@@ -68,7 +68,7 @@ func unknownCommand(c *cobra.Command, word string) error {
 			if !candidate.IsAvailableCommand() {
 				continue
 			}
-			if resembles(word, candidate.Name()) || slices.Contains(candidate.SuggestFor, strings.ToLower(word)) {
+			if Resembles(word, candidate.Name()) || slices.Contains(candidate.SuggestFor, strings.ToLower(word)) {
 				similar = append(similar, `"`+candidate.CommandPath()+`"`)
 			}
 			below = append(below, candidate.Commands()...)
@@ -82,9 +82,9 @@ func unknownCommand(c *cobra.Command, word string) error {
 	return mistake(c, fmt.Errorf("unknown command %q for %q", word, c.CommandPath()), similar)
 }
 
-// resembles reports whether a word is the start of a name, or the name with a slip of the fingers. A short word may
+// Resembles reports whether a word is the start of a name, or the name with a slip of the fingers. A short word may
 // differ by one letter only, because two changes turn it into almost any other.
-func resembles(word, name string) bool {
+func Resembles(word, name string) bool {
 	word = strings.ToLower(word)
 	slips := 1
 	if len(word) > 4 {

@@ -56,5 +56,5 @@ func Install(what, pkg string) string {
 // NeedsLinux is the error of what this program does on Linux alone.
 func NeedsLinux(what string) error {
 	return With(fmt.Errorf("%s needs Linux, and this is %s", what, runtime.GOOS),
-		"run it in a Linux container or a CI job: docs/guides/packer.md has both, under \"Bake in CI\"")
+		"run it in a Linux container or a CI job: see imagebuild help ci")
 }

@@ -30,7 +30,7 @@ func TestWith(t *testing.T) {
 
 func TestNeedsLinux(t *testing.T) {
 	message, hint := Split(NeedsLinux("imagebuild prove").Error())
-	if message != "imagebuild prove needs Linux, and this is "+runtime.GOOS || !strings.Contains(hint, "docs/guides/packer.md") {
+	if message != "imagebuild prove needs Linux, and this is "+runtime.GOOS || !strings.Contains(hint, "imagebuild help ci") {
 		t.Errorf("%q with the hint %q", message, hint)
 	}
 }

@@ -2,7 +2,7 @@
 // encrypts with OpenPGP.
 //
 // Its parser (RFC 9580) reads only what that takes. It does not verify signatures, which is up to the holder of the key.
-// An OpenPGP library would cost every hostcheck command 1.1 MiB (docs/development/decisions.md); the tests compare this parser with one.
+// An OpenPGP library would cost every hostcheck command 1.1 MiB (docs/development/code.md#design-decisions); the tests compare this parser with one.
 package pgpkey
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-// signerPolicy is all that a bake may ask of the server; docs/guides/image-verification.md shows it.
+// signerPolicy is all that a bake may ask of the server; docs/standalone/packer.md#sign-a-bake shows it.
 const signerPolicy = `path "transit/keys/+" { capabilities = ["read"] }
 path "transit/sign/+" { capabilities = ["update"] }
 `

@@ -265,7 +265,7 @@ func TestRealServerAsAMember(t *testing.T) {
 		t.Errorf("a token that is refused:\n%s", said)
 	}
 
-	// The policy is enough to keep the token alive, and not for more than what docs/reference/agent-token.md says.
+	// The policy is enough to keep the token alive, and not for more than what docs/reference/policies.md#the-agents-token says.
 	s.client.SetToken(agent)
 	renewed, err := s.client.Auth().Token().RenewSelf(0)
 	if err != nil || renewed.Auth.LeaseDuration != 3600 {

@@ -15,7 +15,7 @@ func (r *reference) existingHosts() {
 On a host that Strongroom did not bake, ` + "`hostcheck verify`" + ` runs these checks instead of the controls above. They
 examine effects, however those were achieved, and keep no server down: a failed **must** check only sets the exit
 status. Where a check means the same as a control, a waiver or an alert for either id covers both.
-[Check a Vault host](../docs/guides/check-host.md) describes the command.
+[Check a Vault host](../docs/existing/check.md) describes the command.
 
 | check | severity | guide | what it requires, and why | same as |
 |---|---|---|---|---|

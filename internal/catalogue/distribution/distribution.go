@@ -51,7 +51,7 @@ type Packages struct {
 	Session []string
 }
 
-// Boot describes how to change the kernel command line: see docs/guides/harden-host.md.
+// Boot describes how to change the kernel command line: see docs/existing/harden.md.
 type Boot struct {
 	// DropIn is a file in the overlay that Command reads. If it is empty, the arguments are passed to Command itself.
 	DropIn string

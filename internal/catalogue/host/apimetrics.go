@@ -15,7 +15,7 @@ import (
 // fault. The page is read as it comes; more than 16 MiB of it, or more than 5 s, is an error.
 func (a *API) Metrics(ctx context.Context) (io.ReadCloser, error) {
 	if !a.HasToken() {
-		return nil, errors.New("there is no agent token: see docs/guides/monitoring.md")
+		return nil, errors.New("there is no agent token: see imagebuild help policies")
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
 	page, err := a.client.Metrics(ctx, a.secret())

@@ -103,7 +103,7 @@ func verifyUse(o *observe, devices []host.AuditDevice) {
 			return
 		}
 		if d.Unused {
-			o.check(unusedSource+d.Path, want, "none: the server has not opened the device (see docs/guides/logs.md)", false)
+			o.check(unusedSource+d.Path, want, "none: the server has not opened the device (see imagebuild help unopened-audit-device)", false)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // KernelArgument is an argument on the kernel command line. In the immutable layout, the arguments are embedded in the
 // unified kernel image, where a boot loader cannot change them. On an installed machine, the distribution's boot loader
-// must be configured to pass them (docs/guides/harden-host.md).
+// must be configured to pass them (docs/existing/harden.md).
 type KernelArgument struct {
 	Name  string `yaml:"name" json:"name"`             // the argument, such as "lockdown"
 	Value string `yaml:"value" json:"value,omitempty"` // its value; empty if it has none

@@ -244,7 +244,7 @@ func consul() []Setting {
 }
 
 func otherBlocks() []Setting {
-	const raft = "a node keeps its data in Raft: see docs/guides/move.md"
+	const raft = "a node keeps its data in Raft: see imagebuild help move-storage"
 	return slices.Concat(only("vault", slices.Concat(
 		in("replication", slices.Concat(
 			each(word, "logshipper_buffer_size", "allow_forwarding_via_token"),

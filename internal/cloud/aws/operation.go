@@ -9,7 +9,7 @@ import (
 // operation is one method of an SDK's client.
 //
 // For EC2 and Auto Scaling, this package stores methods instead of clients. If an interface can reach a client, even
-// through a field, the linker keeps all of its operations. docs/development/decisions.md, "The size of imagebuild", explains why.
+// through a field, the linker keeps all of its operations. docs/development/code.md#design-decisions, "The size of imagebuild", explains why.
 type operation[Input, Output, Options any] func(context.Context, *Input, ...func(*Options)) (*Output, error)
 
 // instanceDescriber gives the SDK's paginator the one method that it calls.

@@ -122,7 +122,7 @@ func (a *secret) Read(ctx context.Context) (cloud.Content, error) {
 		return cloud.Content{}, a.checkNotDeleted(ctx)
 	case isDisabled(err):
 		return cloud.Content{}, hints.With(describe(err, "", ""), "the secret is disabled, and may hold a share of "+
-			"another cluster: choose another name, or give it a blank value (docs/guides/new-cluster.md#empty-the-sinks)")
+			"another cluster: choose another name, or give it a blank value (see imagebuild help empty-sinks)")
 	case err != nil:
 		return cloud.Content{}, writeError(err)
 	case out.Value == nil || out.ID == nil:
@@ -149,7 +149,7 @@ func (a *secret) checkNotDeleted(ctx context.Context) error {
 
 func (a *secret) deletedHint() string {
 	return "if nobody needs its content, run: az keyvault secret purge --vault-name " + a.vault + " --name " + a.name +
-		"; with purge protection, recover it and give it a blank value (docs/guides/new-cluster.md#empty-the-sinks)"
+		"; with purge protection, recover it and give it a blank value (see imagebuild help empty-sinks)"
 }
 
 // Write adds a version. Key Vault has no conditional writes, but keeps the older versions.

@@ -90,7 +90,7 @@ type step struct {
 	do   func(*run, context.Context) error
 }
 
-// steps are in the order in which they run. docs/concepts/bootstrap.md gives the reasons.
+// steps are in the order in which they run. docs/concepts/cluster.md#the-bootstrap gives the reasons.
 var steps = []step{
 	{"initialize", (*run).initialize},
 	{"deliver", (*run).deliver},

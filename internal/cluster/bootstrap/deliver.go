@@ -64,7 +64,7 @@ func (r *run) deliver(ctx context.Context) error {
 }
 
 const occupiedHint = "it may hold a share of another cluster: choose another path or name, " +
-	"or see docs/guides/new-cluster.md#empty-the-sinks"
+	"or see imagebuild help empty-sinks"
 
 // store writes an envelope to a sink and reads it back. Existing content is an error unless replace is set.
 func (r *run) store(ctx context.Context, to node.BootstrapSink, e Envelope, replace bool) error {

@@ -43,7 +43,7 @@ func (r *run) checkEarlier(ctx context.Context) error {
 		clusters, err := snapshot.Clusters(ctx, sink, r.Identity.ClusterName)
 		if err != nil {
 			return hints.With(fmt.Errorf("cannot tell whether %s contains backups of an existing cluster: %w", sink.Name(), err),
-				"the bootstrap waits until it can list and read every sink of the snapshot block: check firewall.egress and the permissions in docs/guides/backup.md")
+				"the bootstrap waits until it can list and read every sink of the snapshot block: check firewall.egress and the permissions (see imagebuild help backup-permissions)")
 		}
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
 			found(id, fmt.Sprintf("%s contains %d of its archives", sink.Name(), clusters[id]))
@@ -53,7 +53,7 @@ func (r *run) checkEarlier(ctx context.Context) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("a cluster named %s exists or has existed, so this node does not initialise another: %s", r.Identity.ClusterName, strings.Join(evidence, "; ")),
-		"if that cluster runs, name its members in the join block of a new node; if it is lost, restore it (docs/guides/restore.md); "+
+		"if that cluster runs, name its members in the join block of a new node; if it is lost, restore it (see imagebuild help restore-by-hand); "+
 			"to start an empty cluster in its place, "+r.addReplaces(ids))
 }
 
@@ -87,5 +87,5 @@ func (r *run) startAgain(clusterID string) string {
 	}
 	steps = append(steps, "and then run imagebuild node reset --abandon for this node")
 	return strings.Join(steps, ", ") + "; with a shell, you can replace the reset: stop the server, wipe its storage and " +
-		node.BootstrapDirectory + ", and restart the machine; if other nodes have joined, see docs/guides/new-cluster.md"
+		node.BootstrapDirectory + ", and restart the machine; if other nodes have joined, see imagebuild help bootstrap-failed"
 }

@@ -2,7 +2,7 @@
 // could elect a leader, which would overwrite the recovered cluster.
 //
 // Nodes, workstations and a cluster's directory each keep a copy of the record, and merge the copies that they meet. The
-// result does not depend on the order of those meetings. docs/concepts/recovery.md describes what follows from it.
+// result does not depend on the order of those meetings. docs/emergencies/lost-quorum.md describes what follows from it.
 package leftout
 
 import (

@@ -1,7 +1,7 @@
 package raftdata
 
 // The server commits the writes of a rekey one by one, and nothing in its data says whether they belong together. So
-// each node records the keys that it has seen, and examines every change. docs/concepts/key-shares.md lists the writes.
+// each node records the keys that it has seen, and examines every change. docs/operate/key-holders.md lists the writes.
 
 // KeyEntries identifies the entries that a rekey changes, and those that tell a rekey from other changes.
 type KeyEntries struct {

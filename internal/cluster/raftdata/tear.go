@@ -77,7 +77,7 @@ func (t Tear) Problem() string {
 
 // Remedy says what to do, within a sentence.
 func (t Tear) Remedy() string {
-	const guide = ": docs/guides/key-holders.md#a-torn-rekey"
+	const guide = ": see imagebuild help torn-rekey"
 	restore := "restore the last backup from before the rekey"
 	if t.Backup != "" {
 		restore = fmt.Sprintf("restore %s (%s)", t.Backup, t.Place)

@@ -116,7 +116,7 @@ func CheckApart(role string, patterns, domains []string) error {
 		if names.InDomains(pattern, domains) {
 			return hints.With(fmt.Errorf("%w: the login %q accepts the DNS name %q, and nodes get names in %s",
 				ErrNodeAsPerson, role, pattern, strings.Join(domains, ", ")),
-				"keep people and nodes in separate domains: docs/guides/certificates.md#the-names-of-nodes")
+				"keep people and nodes in separate domains: see imagebuild help node-names")
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func (p Plan) Apply(ctx context.Context, api API) error {
 		if err := c.do(ctx, api); err != nil {
 			hint := "run the command again; it makes only the changes that are left"
 			if vault.StatusCode(err) == http.StatusForbidden {
-				hint = "run the command again with a root token: docs/guides/roles.md#generate-a-root-token"
+				hint = "run the command again with a root token: see imagebuild help root-token"
 			}
 			return hints.With(fmt.Errorf("%s: %w (%d of %d changes were made)", c.Object, err, i, len(p.Changes)), hint)
 		}

@@ -129,7 +129,7 @@ func (all Roles) Distrust(cas []*x509.Certificate, names []string, holders []Sub
 	}
 	if len(lost) > 0 {
 		return Plan{}, hints.With(fmt.Errorf("the CA is still in use by %s", strings.Join(lost, ", ")),
-			"replace these certificates first: docs/guides/emergencies.md#new-ca")
+			"replace these certificates first: see imagebuild help new-ca")
 	}
 	if len(people) > 0 {
 		p.note("People with a certificate of this CA lose these logins: %s.", strings.Join(people, ", "))

@@ -96,7 +96,7 @@ func (a advising) RoundTrip(r *http.Request) (*http.Response, error) {
 func tlsHint(_ *http.Request, err error) string {
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "set ca_pem in the sink to the certificate of the store's CA: docs/guides/backup.md#use-an-s3-bucket"
+		return "set ca_pem in the sink to the certificate of the store's CA: see imagebuild help backup-stores"
 	case errors.As(err, new(x509.HostnameError)):
 		return "set the sink's endpoint to a name or an address that the store's certificate contains"
 	case errors.As(err, new(*tls.CertificateVerificationError)):

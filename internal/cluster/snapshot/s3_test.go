@@ -138,7 +138,7 @@ func TestS3Errors(t *testing.T) {
 		status int
 		want   string
 	}{
-		"AccessDenied":       {http.StatusForbidden, "hint: grant the role or the access key the permissions in docs/guides/backup.md"},
+		"AccessDenied":       {http.StatusForbidden, "hint: grant the role or the access key the permissions that imagebuild help backup-permissions lists"},
 		"NoSuchBucket":       {http.StatusNotFound, "hint: create the bucket"},
 		"PermanentRedirect":  {http.StatusMovedPermanently, "hint: the bucket is in another region"},
 		"InvalidObjectState": {http.StatusForbidden, "hint: set a storage_class"},

@@ -29,7 +29,7 @@ const ageHeader = "age-encryption.org/v1\n"
 
 // CheckFile verifies an archive in a file, encrypted or not, by its own checksums and by its manifest (PATH.json). Without identities it does not
 // decrypt, and checks an encrypted one by the manifest only. It is for an operator's machine: a node has no private key, and its programs do
-// not link the code for decryption (docs/development/decisions.md).
+// not link the code for decryption (docs/development/code.md#design-decisions).
 func CheckFile(path string, identities []age.Identity) (Checked, error) {
 	var out Checked
 	f, err := os.Open(path)

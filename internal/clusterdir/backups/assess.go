@@ -102,7 +102,7 @@ func (a *assessor) checkSchedule() {
 	agentAnswers := func(n clusterdir.Node) bool { return n.Serves() && !n.Status.IsMissing(operator.AgentPart) }
 	if a.state.settings == nil && slices.ContainsFunc(a.view.Nodes, agentAnswers) {
 		a.lacks(BackupGap, "the nodes take no backups")
-		a.ask("The nodes take no backups. An admin must apply a node.hcl with a snapshot block: docs/guides/backup.md", a.run.Dir.Command("up"))
+		a.ask("The nodes take no backups. An admin must apply a node.hcl with a snapshot block: see imagebuild help backups", a.run.Dir.Command("up"))
 	}
 }
 

@@ -65,13 +65,13 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 		return err
 	}
 	repeat := clusterdir.Task{Text: "An earlier rehearsal has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
-		"An admin must rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md"}
+		"An admin must rehearse with enough shares, or with the seal's key: see imagebuild help restore-test"}
 	return &clusterdir.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Provider.Cluster()), repeat)}
 }
 
 // errInconclusive keeps a rehearsal that has decrypted nothing from taking the place of one that has failed with the keys.
 var errInconclusive = hints.With(errors.New("an earlier rehearsal has failed, and this one has stayed sealed, so its result is not saved"),
-	"rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md")
+	"rehearse with enough shares, or with the seal's key: see imagebuild help restore-test")
 
 // Rehearse is [rehearse.Run] with the user's shares, the cluster's seal and the size of its disks, where the options lack
 // them. It saves the result, and reports it to the nodes. The view may be empty.

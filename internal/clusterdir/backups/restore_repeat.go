@@ -78,7 +78,7 @@ func (s *restorer) checkUnfinished(ctx context.Context, v clusterdir.View) error
 	}
 	problem := fmt.Errorf("the cluster %s serves, so up will not restore %s: it does not overwrite live data, and has changed nothing",
 		s.Provider.Cluster().Name, s.manifest.Archive)
-	return hints.With(problem, "to take the data back to the archive's time, follow docs/guides/restore.md#roll-back-a-running-cluster; "+
+	return hints.With(problem, "to take the data back to the archive's time, see imagebuild help roll-back; "+
 		"to keep the data and complete the cluster, run "+s.Dir.Command("up"))
 }
 

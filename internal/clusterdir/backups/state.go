@@ -165,7 +165,7 @@ func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 	switch {
 	case state.rehearsed.FailedWithKeys():
 		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin must repeat it with enough shares, "+
-			"or with the seal's key: docs/guides/rehearse.md", up)
+			"or with the seal's key: see imagebuild help restore-test", up)
 	case state.rehearsed.Failed:
 		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin should repeat it.", up)
 	case state.needsRehearsal():

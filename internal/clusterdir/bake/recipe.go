@@ -150,7 +150,7 @@ func (s *serverSource) readRelease(b block) {
 	s.release.At, _ = time.Parse(time.RFC3339, b.text("valid_at"))
 	s.release.Timeout, _ = time.ParseDuration(b.text("timeout"))
 	if err := checkRelease(s.pinned, s.release.Mirror); err != nil {
-		b.refuse(b.SrcRange, err.Error(), "correct the block as docs/reference/release.md describes")
+		b.refuse(b.SrcRange, err.Error(), "correct the block (see imagebuild help packer)")
 	}
 }
 
@@ -198,7 +198,7 @@ func (c *recipe) readPackages(source block) {
 	}
 	c.spec.Epoch, err = image.SourceDateEpoch(c.spec.Snapshot)
 	if err := cmp.Or(err, image.ValidateForLock(c.spec)); err != nil {
-		source.refuse(source.SrcRange, err.Error(), "correct the block as docs/reference/builder.md describes")
+		source.refuse(source.SrcRange, err.Error(), "correct the block (see imagebuild help packer)")
 	}
 }
 

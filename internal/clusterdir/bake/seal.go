@@ -23,7 +23,7 @@ func (b *baker) checkSeal(ctx context.Context) error {
 		return err
 	}
 	return hints.With(fmt.Errorf("OpenBao %s has the cloud's seal as a plugin, which the image lacks", version),
-		"add a plugin block with sha256 to "+b.dir.Path(TemplateFile)+", as docs/guides/plugins.md#seals-of-openbao describes")
+		"add a plugin block with sha256 to "+b.dir.Path(TemplateFile)+" (see imagebuild help seal-plugins)")
 }
 
 // serverRelease returns the version that a bake would take. It is zero for a local program that does not say.

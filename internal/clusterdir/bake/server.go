@@ -76,7 +76,7 @@ func (b *baker) warnIfUntested(pin string) {
 	}
 	b.untested = version
 	b.run.Say(fmt.Sprintf("warning: %s %s has not been tested with this release of Strongroom, unlike %s. "+
-		"Before production, try it in a lab: docs/start/lab.md", product.Name, version, strings.Join(release.Tested[product.ID], ", ")))
+		"Before production, try it in a lab: see imagebuild help first-lab", product.Name, version, strings.Join(release.Tested[product.ID], ", ")))
 }
 
 // explainDownload keeps the advice for a failed transfer. It replaces the other hints, which are written for Packer's data source.

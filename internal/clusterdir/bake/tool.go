@@ -135,7 +135,7 @@ func packerValidate(ctx context.Context, r *clusterdir.Run) error {
 	objections := strings.TrimSpace(printed.String())
 	if unknownName.MatchString(objections) {
 		return hints.With(fmt.Errorf("%s: Packer refuses the template:\n%s", r.Dir, objections),
-			"docs/reference/builder.md lists the attributes and blocks")
+			"for the attributes and blocks of strongroom-image, see imagebuild help packer")
 	}
 	r.Say("Warning: The bake may fail, unless Packer objects only to a value or a file that the bake itself provides:\n" + objections)
 	return nil

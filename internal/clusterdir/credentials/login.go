@@ -35,7 +35,7 @@ func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*cl
 		}
 		hint := "check that firewall.api_clients contains this computer"
 		if vault.StatusCode(err) != 0 {
-			hint = "check this computer's clock; a cluster that up has not started needs the roles of docs/reference/directory.md#logins"
+			hint = "check this computer's clock; a cluster that up has not started needs the admins' roles: see imagebuild help admin-logins"
 		}
 		if proxy.IsNamedIn(err) {
 			hint = "" // The proxy's refusal has its own hint.

@@ -88,7 +88,7 @@ func Load(path string) (*Inventory, error) {
 	content, err := text.ReadFileUpTo(path, MaxSize)
 	if err != nil {
 		return nil, hints.With(fmt.Errorf("cannot read the inventory: %w", err),
-			"name it with --inventory; docs/guides/rack-commands.md has an example")
+			"name it with --inventory; imagebuild help rack-commands has an example")
 	}
 	return Parse(path, content)
 }

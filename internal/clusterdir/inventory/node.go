@@ -144,7 +144,7 @@ func (inv *Inventory) compareNodes() {
 		m := &inv.Machines[i]
 		at, c := m.at, m.Config
 		if c.Operator == nil {
-			at.Fail(at.Start(), "add an operator block to the shared node block, as docs/guides/operator-access.md describes",
+			at.Fail(at.Start(), "add an operator block to the shared node block (see imagebuild help operator-access)",
 				"node.hcl of %s has no operator block, so nobody could ask the node for its state", m.Name)
 			return
 		}

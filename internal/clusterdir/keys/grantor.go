@@ -83,7 +83,7 @@ func issueFrom(ca pki.CA, p pki.Person, from time.Time, lifetime time.Duration) 
 	end := ca.Certificate.NotAfter
 	if now.After(end) {
 		return nil, hints.With(fmt.Errorf("the CA %q expired on %s", ca.Certificate.Subject.CommonName, end.Format(time.DateOnly)),
-			"check this computer's clock, or replace the CA: docs/reference/directory.md#replace-a-key")
+			"check this computer's clock, or replace the CA: see imagebuild help replace-key")
 	}
 	pair, err := ca.Issue(p, from, now.Sub(from)+min(lifetime, end.Sub(now)))
 	return slices.Concat(pair.Certificate, pair.Key), err

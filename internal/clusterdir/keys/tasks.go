@@ -48,7 +48,7 @@ func (p *planner) rootTasks() []clusterdir.Task {
 	switch {
 	case p.hasNextRoot(dir, p.key):
 		if _, missing := os.Stat(dir.Path(CrossFolder)); missing == nil {
-			reason += " The company's CA must have signed " + dir.Path(nextRootKey) + " too: docs/guides/certificates.md#your-companys-ca."
+			reason += " The company's CA must have signed " + dir.Path(nextRootKey) + " too: see imagebuild help company-ca."
 		}
 		return task(reason+" When ALL CLIENTS trust the CAs in "+dir.Path(clusterdir.ClusterCA)+", an admin must change to the new one.",
 			replaceCommand(dir, RootCA))

@@ -123,7 +123,7 @@ func port(parameters map[string]string, name string, usual uint16) uint16 {
 func MoveTask(dir clusterdir.Directory, size int, apiPort uint16) clusterdir.Task {
 	return clusterdir.Task{
 		Text: "When the nodes have joined, an admin must remove the old servers. stop-server.sh is your script that stops " +
-			"one for good. See docs/guides/move.md#with-a-directory.",
+			"one for good. See imagebuild help move-members.",
 		Commands: []string{
 			dir.Command("rollout", "--adopt", "--size", strconv.Itoa(size),
 				"--api-port", strconv.Itoa(int(apiPort)), "--add", "false", "--", "./stop-server.sh"),

@@ -36,7 +36,7 @@ func checkMachine(m, first inventory.Machine) error {
 	case len(c.IssuerNames) == 0:
 		return hints.With(errors.New("its certificate would not name the cluster"),
 			`keep issuer "cluster" in the tls block, with the cluster's host name first in names; `+
-				"a certificate from your own CA belongs in a client_listener block: docs/guides/listeners.md#a-certificate-from-your-ca")
+				"a certificate from your own CA belongs in a client_listener block: see imagebuild help client-listener")
 	case c.Auth == nil:
 		return hints.With(errors.New("its agent could not log in"), `keep auth "cert" {} in the node block`)
 	case m.Gateway != "" && !routesVia(c, m.Gateway):

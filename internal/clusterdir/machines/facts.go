@@ -126,7 +126,7 @@ func (s *Inventory) compareNetwork(m inventory.Machine) derived.Differences {
 		return nil
 	}
 	return derived.Differences{s.at(m.Line()).Differs(derived.BlocksChanges,
-		"add a network block to the shared node block: docs/reference/directory.md#machines",
+		"add a network block to the shared node block: see imagebuild help inventory",
 		"%s would use DHCP, while other machines have network blocks of their own", m.Name)}
 }
 

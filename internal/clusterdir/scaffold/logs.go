@@ -26,7 +26,7 @@ const (
 	// usualLogPort is that of systemd-journal-remote, and the default of the parameter log_port.
 	usualLogPort  = "19532"
 	journalUpload = "journal-upload"
-	logsGuide     = "docs/guides/logs.md"
+	logsGuide     = "imagebuild help logs"
 	lossOfLogs    = "a machine that is replaced takes its audit log with it"
 )
 
@@ -152,5 +152,5 @@ func logWarnings(s clusterdir.Settings) []string {
 		return nil
 	}
 	return []string{"Nothing ships the logs, so " + lossOfLogs + ". For production, name a server with --" + receiverFlag +
-		", or follow " + logsGuide + " later."}
+		", or see " + logsGuide + " later."}
 }

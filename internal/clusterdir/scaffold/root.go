@@ -52,7 +52,7 @@ func (d *draft) completeRoot(set *keys.Set) error {
 		return nil
 	case key == "":
 		return hints.With(clusterdir.AnswerError{Flag: caFlag, Err: errors.New("the CA cannot sign without --" + caKeyFlag)},
-			"if others keep its key, leave the flag out, and send them a request after init: docs/guides/certificates.md#your-companys-ca")
+			"if others keep its key, leave the flag out, and send them a request after init: see imagebuild help company-ca")
 	}
 	if err := set.SignWithCompanyCA(ca, key); err != nil {
 		return clusterdir.AnswerError{Flag: caFlag, Err: err}

@@ -53,7 +53,7 @@ func (s *State) CheckKeyChange() (Refusal, error) {
 		s.dir.Path(clusterdir.KeysDir), len(after), roster.Threshold, list(lost))
 	remedy := "first run " + s.dir.Command("rekey start") + ", which those holders approve with their earlier keys; " +
 		"a holder with both keys runs " + s.moveCommand() + " instead; otherwise put the earlier public keys back into keys/holders, " +
-		"and if their private keys are lost, restart no server: docs/guides/key-holders.md#too-many-keys-are-lost"
+		"and if their private keys are lost, restart no server: see imagebuild help too-few-shares"
 	return Refusal{hints.With(problem, remedy), s.admissible(granted, named, roster)}, nil
 }
 

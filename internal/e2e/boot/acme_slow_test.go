@@ -94,7 +94,7 @@ func awaitReason(t *testing.T, n *imagelab.Node, text string) {
 	}
 }
 
-// orderFrom sets up a Vault whose PKI speaks ACME, as docs/guides/issuers.md has it, and leads it to the node. The function that it returns makes that Vault
+// orderFrom sets up a Vault whose PKI speaks ACME, as docs/standalone/cluster.md#certificates-from-a-pki-engine has it, and leads it to the node. The function that it returns makes that Vault
 // reachable at host.lab.
 func orderFrom(t *testing.T, authority *imagelab.Authority, segment *network.Network, lease *network.Lease) (expose func()) {
 	t.Helper()

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
-// softHSMControls tell the library where its configuration is, as docs/guides/hsm.md does.
+// softHSMControls tell the library where its configuration is, as docs/operate/seals.md#use-an-hsm-or-a-key-server does.
 const softHSMControls = `family: site
 controls:
   - id: site-hsm-environment

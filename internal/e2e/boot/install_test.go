@@ -75,7 +75,7 @@ func newInstallation(t *testing.T) *installation {
 	serveLog(t, i.segment, i.take(t))
 	i.kernel = netbootInstaller(t, filepath.Join(bundle, "preseed.cfg"))
 	i.kernel.Arguments = strings.Join([]string{
-		"auto=true", "priority=critical", // as docs/reference/metal.md says
+		"auto=true", "priority=critical", // as .web-docs/components/post-processor/metal/README.md says
 		"DEBIAN_FRONTEND=text", "log_host=" + network.Host.String(), "console=ttyS0",
 		// For an emulated processor alone: the guarded jumps of the mitigations cost it most, and a small initramfs saves minutes each time that it is made.
 		"mitigations=off", "base-installer/initramfs-tools/driver-policy=dep",

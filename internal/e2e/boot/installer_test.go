@@ -140,7 +140,7 @@ func serveMirror(t *testing.T, segment *network.Network) *mirror {
 //go:embed testdata/installer.sh
 var installerScript string
 
-// netbootInstaller has the kernel of the Debian installer, and its initrd with the preseed added as in docs/reference/metal.md.
+// netbootInstaller has the kernel of the Debian installer, and its initrd with the preseed added as in .web-docs/components/post-processor/metal/README.md.
 func netbootInstaller(t *testing.T, preseed string) qemu.Kernel {
 	t.Helper()
 	work := t.TempDir()

@@ -51,7 +51,7 @@ join {
 }
 `
 
-// migration follows docs/guides/seals.md on three nodes.
+// migration follows docs/operate/seals.md#change-the-seal on three nodes.
 type migration struct {
 	*cluster
 	nodes   map[string]*world.Node

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// requireUpToDeliverTheClientsCertificate follows docs/guides/listeners.md.
+// requireUpToDeliverTheClientsCertificate follows docs/operate/network.md#add-or-restrict-a-listener.
 func (s *story) requireUpToDeliverTheClientsCertificate(m *model) {
 	admin := s.onDuty.computer
 	company := certtest.NewCA(s.t, certtest.Today())

@@ -92,6 +92,6 @@ On a machine in setup mode (its PK deleted in the firmware's menu), db first and
 
   for v in db KEK PK; do efi-updatevar -f $v.auth $v; done
 
-With these keys alone, cards with an option ROM signed by Microsoft no longer work. docs/guides/secure-boot.md explains how to find them,
+With these keys alone, cards with an option ROM signed by Microsoft no longer work. "imagebuild help option-roms" explains how to find them,
 and how to keep Microsoft's certificate in db.
 `

@@ -1,5 +1,5 @@
 // Package statement signs and verifies the output of a bake with an in-toto attestation (Statement v1) in a DSSE envelope. It binds every file of the
-// output to the root hash, the baseline, the report, the SBOMs, the expected measurements and the lock. docs/development/decisions.md explains the predicate.
+// output to the root hash, the baseline, the report, the SBOMs, the expected measurements and the lock. docs/development/code.md#design-decisions explains the predicate.
 package statement
 
 import (

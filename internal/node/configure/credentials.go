@@ -181,7 +181,7 @@ func (o Options) checkCredentials(config *node.Config) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("cannot read or verify these credentials in the node's store: %s", strings.Join(missing, ", ")),
-		"if the encrypted partitions are locked, see docs/guides/encryption.md; otherwise send the values with imagebuild node reload "+
+		"if the encrypted partitions are locked, see imagebuild help encryption; otherwise send the values with imagebuild node reload "+
 			"--credential, and name those that the node no longer needs with imagebuild node reload --remove-credential")
 }
 

@@ -85,7 +85,7 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 		return errors.Join(errors.New("the credentials that were sent are gone"), err)
 	}
 	if _, err := readChanges(o.Root); errors.Is(err, keystore.ErrLocked) {
-		return hints.With(err, "see docs/guides/encryption.md")
+		return hints.With(err, "see imagebuild help encryption")
 	}
 	current := s.clone()
 	for _, name := range slices.Concat(request.Restore, request.Values.Names()) {

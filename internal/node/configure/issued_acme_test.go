@@ -40,7 +40,7 @@ firewall {
 }
 `
 
-// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/guides/issuers.md sets it up. hosts are
+// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/standalone/cluster.md#certificates-from-a-pki-engine sets it up. hosts are
 // further lines of /etc/hosts.
 func acmeAuthority(t *testing.T, hosts ...string) authority {
 	t.Helper()

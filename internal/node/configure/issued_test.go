@@ -81,7 +81,7 @@ func startAuthority(t *testing.T) authority {
 	return a
 }
 
-// role writes a role as docs/guides/issuers.md has it, with other values of some keys.
+// role writes a role as docs/standalone/cluster.md#certificates-from-a-pki-engine has it, with other values of some keys.
 func (a authority) role(t *testing.T, name string, other map[string]any) {
 	t.Helper()
 	role := map[string]any{"allowed_domains": "vault.example", "allow_bare_domains": true, "key_type": "ec"}

@@ -43,7 +43,7 @@ func (o Options) state() state {
 //
 // It is stored on the data partition, because it must be as old as the Raft data: Vault permanently rejects an id that was removed from the cluster,
 // and an id with other data than its own would be a second member with the same history. So a damaged id is an error and is never replaced. The
-// instance id alone would not do: an instance keeps it when it gets an empty disk. docs/development/decisions.md explains why.
+// instance id alone would not do: an instance keeps it when it gets an empty disk. docs/development/code.md#design-decisions explains why.
 //
 // movedFrom identifies the machine that the partition may have been made on, according to node.hcl.
 func (s state) nodeID(machine cloud.MachineID, movedFrom string) (string, error) {

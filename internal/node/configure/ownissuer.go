@@ -21,7 +21,7 @@ const (
 	// renewalPatience leaves time for the other references.
 	renewalPatience = readTimeout / 2
 
-	signHint = "run " + node.SignCommand + " for this node: docs/guides/certificates.md"
+	signHint = "run " + node.SignCommand + " for this node: see imagebuild help renew-certificates"
 )
 
 // ownIssuer finds the certificate of a node with issuer "cluster", for one run.

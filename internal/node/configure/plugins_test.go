@@ -51,7 +51,7 @@ func TestPKCS11GetsTheBakedPluginAndLibraryAndItsPINByFile(t *testing.T) {
 	}
 }
 
-// The commands are those of docs/guides/plugins.md.
+// The commands are those of docs/operate/image.md#plugins.
 func TestPluginIsRegisteredAndUpgradedAsInTheManual(t *testing.T) {
 	binary := servertest.Binary(t, servertest.Vault)
 	older, err := os.ReadFile(tooltest.Build(t, "vault-plugin-example"))

@@ -127,7 +127,7 @@ func (o Options) checkAdditions() []error {
 	}
 	if strings.TrimSpace(string(value)) != unusedPCR {
 		return []error{hints.With(errors.New("PCR 12 is not zero: kernel arguments, addons or credentials were added to the signed image"),
-			"remove credentials and addons from the EFI system partition and io.systemd.stub.kernel-cmdline-extra from SMBIOS, and use another source for node.hcl: docs/guides/encryption.md")}
+			"remove credentials and addons from the EFI system partition and io.systemd.stub.kernel-cmdline-extra from SMBIOS, and use another source for node.hcl: see imagebuild help encryption")}
 	}
 	return nil
 }
@@ -228,7 +228,7 @@ func (k recoveryKey) encrypt(to []string, nodeID string, now time.Time) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	_, err = fmt.Fprintf(w, "# Recovery key of the encrypted data partitions of a Strongroom node: docs/guides/encryption.md\nnode: %s\nkey-id: %s\nmade: %s\nkey: %s\n",
+	_, err = fmt.Fprintf(w, "# Recovery key of the encrypted data partitions of a Strongroom node: see imagebuild help encryption\nnode: %s\nkey-id: %s\nmade: %s\nkey: %s\n",
 		nodeID, k.id, now.UTC().Format(time.RFC3339), k.text.Reveal())
 	if err := errors.Join(err, w.Close(), text.Close()); err != nil {
 		return nil, err

@@ -50,7 +50,7 @@ func (r Request) Check(known []string) error {
 			if before, _, hasValue := strings.Cut(name, "="); hasValue {
 				name = before + "=…"
 			}
-			return fmt.Errorf("no credential has the name %.40q; docs/reference/node-config.md lists the names", name)
+			return fmt.Errorf("no credential has the name %.40q; imagebuild help node-credentials lists the names", name)
 		}
 	}
 	size := 0

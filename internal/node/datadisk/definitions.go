@@ -32,7 +32,7 @@ const (
 	auditDefinition = "51-audit.conf"
 )
 
-const comesFirst = "the data partition comes first on this disk: docs/guides/disks.md"
+const comesFirst = "the data partition comes first on this disk: see imagebuild help partitions"
 
 // keepExisting matches an encrypted partition. It has no label, file system or key, which only a new partition would need.
 const keepExisting = "[Partition]\nType=linux-generic\n"

@@ -50,7 +50,7 @@ func CheckInstall(root string, s Selector, signatures []byte, hashTree string, b
 			case err != nil:
 				return Foreign, fmt.Errorf("cannot identify its image: %w", err)
 			case !installed:
-				return Foreign, hints.With(ErrOtherImage, "if the data is not needed, erase the disk: docs/guides/netboot.md")
+				return Foreign, hints.With(ErrOtherImage, "if the data is not needed, erase the disk: see imagebuild help erase-disk")
 			}
 			return Installed, nil
 		}

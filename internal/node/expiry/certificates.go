@@ -59,7 +59,7 @@ func (e Entry) Cross(chain, trusted []*x509.Certificate) []Entry {
 }
 
 // CrossRemedy is for the certificates of a company's CA.
-const CrossRemedy = "have the company's CA sign the root CA again: docs/guides/certificates.md#your-companys-ca"
+const CrossRemedy = "have the company's CA sign the root CA again: see imagebuild help company-ca"
 
 // Bundle returns an entry for the CA that decides how long a bundle works, and spare entries for the others. That is the
 // CA of the chain if there is one, and otherwise the CA that lasts longest. The bundle must not be empty.

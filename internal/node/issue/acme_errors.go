@@ -36,7 +36,7 @@ func (a authority) explain(err error, hint string) error {
 	case errors.As(err, &transport), errors.Is(err, context.DeadlineExceeded):
 		return unreachable(a.Directory, a.caKey(), err)
 	case strings.HasSuffix(err.Error(), "nonce not found"):
-		return hints.With(err, "on Vault and OpenBao, allow the response headers of ACME on the mount: docs/reference/node-config.md")
+		return hints.With(err, "on Vault and OpenBao, allow the response headers of ACME on the mount: see imagebuild help issuer-acme")
 	case errors.As(err, &order) && order.Problem != nil:
 		problem = order.Problem
 	case !errors.As(err, &problem):

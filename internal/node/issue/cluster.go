@@ -93,8 +93,8 @@ func (m member) login(ctx context.Context, p keyring.Pair, role string) ([]byte,
 
 const (
 	// setUpHint is for a cluster that has never issued certificates, or was restored to a time when it did not.
-	setUpHint = "set up the cluster's intermediate CA for this node's names, and sign it: docs/guides/certificates.md"
-	nameHint  = "correct the name, or allow it for the nodes; then run " + node.SignCommand + ": docs/guides/certificates.md"
+	setUpHint = "set up the cluster's intermediate CA for this node's names, and sign it: see imagebuild help renew-certificates"
+	nameHint  = "correct the name, or allow it for the nodes; then run " + node.SignCommand + ": see imagebuild help node-names"
 )
 
 // explainOwn adds the fix to an error of the cluster. The engine reports some lasting faults as internal errors.
@@ -147,7 +147,7 @@ func (m member) checkLogins(ctx context.Context, old, renewed keyring.Pair) erro
 			continue
 		}
 		return hints.With(fmt.Errorf("the new certificate cannot log in at auth/%s as %s: %s", m.AuthMount, role, vault.Reason(err)),
-			"the role must accept its root CA and its names: docs/guides/roles.md")
+			"the role must accept its root CA and its names: see imagebuild help login-roles")
 	}
 	return nil
 }

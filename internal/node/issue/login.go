@@ -48,7 +48,7 @@ func (s server) loginRefusals() []refusal {
 	return []refusal{
 		{signatureExpired, "this node's clock is at " + s.Now().UTC().Format(time.RFC3339) + ": check that the time servers can be reached"},
 		{"permission denied", "enable the auth method there, or correct its mount in node.hcl"},
-		{"", "the role has to exist, and to allow this instance: docs/reference/node-config.md"},
+		{"", "the role has to exist, and to allow this instance: see imagebuild help issuer-vault"},
 	}
 }
 

@@ -102,7 +102,7 @@ func (n Needs) CheckRenewal(old, renewed Pair) error {
 	// A shorter life alone is no fault: the root CA usually signs for longer than the cluster does.
 	if oldIsEnough && renewed.endsWithCA() && !renewed.Expires().After(old.Expires()) {
 		return hints.With(fmt.Errorf("the cluster's intermediate CA expires at %s, so a new certificate would not last longer",
-			date(renewed.Expires())), "replace the intermediate CA: docs/guides/certificates.md")
+			date(renewed.Expires())), "replace the intermediate CA: see imagebuild help renew-certificates")
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (n Needs) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
 func explain(err error) error {
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.CANotAuthorizedForThisName {
 		return hints.With(fmt.Errorf("the certificate is outside the name constraints of its CA: %s", invalid.Detail),
-			"replace the intermediate CA with one that permits the name: docs/guides/certificates.md")
+			"replace the intermediate CA with one that permits the name: see imagebuild help renew-certificates")
 	}
 	return hints.With(fmt.Errorf("the certificate does not chain up to a CA in tls.ca: %w", err),
 		"use this cluster's CA, and append the intermediate certificates; add a new CA to tls.ca first")

@@ -58,7 +58,7 @@ func ReadCredentials(arguments []string) (files map[string][]byte, paths []strin
 	for i, name := range names {
 		if !slices.Contains(Credentials(), name) {
 			return nil, nil, hints.With(fmt.Errorf("%s: no credential has the name %q", paths[i], name),
-				"write NAME=FILE with a name from docs/reference/node-config.md, such as "+node.CredentialKey)
+				"write NAME=FILE with a name that imagebuild help node-credentials lists, such as "+node.CredentialKey)
 		}
 		if files[name] != nil {
 			return nil, nil, fmt.Errorf("the credential %s is given twice", name)

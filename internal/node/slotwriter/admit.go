@@ -53,7 +53,7 @@ const (
 	forbiddenPath = "/sys/firmware/efi/efivars/dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f"
 )
 
-const replaceHint = "replace the node instead (docs/guides/upgrades.md)"
+const replaceHint = "replace the node instead (see imagebuild help replace-machine)"
 
 // ErrOneSlot is the answer of a node whose image was baked without slots.
 var ErrOneSlot = hints.With(errors.New("this node has one slot, so it cannot be upgraded in place"),
@@ -188,7 +188,7 @@ func (w Writer) suitsFirmware(o *Offer) error {
 		if err := w.expectsCertificate(o.kernel); err != nil {
 			return hints.With(fmt.Errorf("the image's kernel is signed with another Secure Boot certificate (%.16s) than the "+
 				"running kernel (%.16s), and %w", theirs, own, err),
-				"bake the image with the secure_boot block of the running image, or follow docs/guides/firmware.md")
+				"bake the image with the secure_boot block of the running image, or see imagebuild help change-signing-certificate")
 		}
 	}
 	forbidden, err := w.readOptional(forbiddenPath)

@@ -92,6 +92,6 @@ func staticKeyNotice(config *node.Config) []Finding {
 		Message: "a seed is not encrypted, so it exposes the key of the static seal (" + strings.Join(credentials, ", ") +
 			"): whoever reads the seed and the server's data can decrypt every secret, and on a rack both are in one machine",
 		Hint: "use a seal whose key stays outside the machine, such as transit, kmip or shamir, or guard the seed and " +
-			"the disks like the secrets themselves: docs/concepts/security-model.md",
+			"the disks like the secrets themselves: see imagebuild help static-seal",
 	}}
 }

@@ -162,7 +162,7 @@ func (n Node) checkProxiesOnly() error {
 			return hints.With(fmt.Errorf("server: listener at port %d: with deny_unauthorized, OpenBao closes the "+
 				"listener for good when anybody other than a proxy connects", l.Address.Port()),
 				`set proxy_protocol_behavior = "allow_authorized", and admit only the proxies in the firewall block; `+
-					"change running members before a node joins them, and not by a rollout (docs/guides/listeners.md)")
+					"change running members before a node joins them, and not by a rollout (see imagebuild help listeners)")
 		}
 	}
 	return nil
@@ -173,7 +173,7 @@ func (n Node) checkRecovery() error {
 		return nil
 	}
 	return hints.With(errors.New("node.hcl has no recovery block, which an image with data_encryption = tpm requires"),
-		`add recovery { … } with recipients = ["age1…"] and deliver_to = ["node"]: docs/guides/encryption.md`)
+		`add recovery { … } with recipients = ["age1…"] and deliver_to = ["node"]: see imagebuild help encryption`)
 }
 
 // checkPGPKeys checks the holders' OpenPGP keys. The server would only notice an unusable one after it has initialised

@@ -10,7 +10,7 @@ import (
 )
 
 const fetchHint = "add an operator block and remove the sink, so that the owner can run imagebuild shares fetch " +
-	"(docs/guides/key-holders.md); or use a sink outside the node"
+	"(see imagebuild help tasks-by-hand); or use a sink outside the node"
 
 // checkSecretsAreReachable refuses a bootstrap whose shares nobody could read. With a Shamir seal, that cluster would
 // work until its first restart.
@@ -24,7 +24,7 @@ func (n Node) checkSecretsAreReachable() error {
 		case secret.Sink.Type == node.SinkOnNode && !n.ServesShares:
 			errs = append(errs, hints.With(
 				fmt.Errorf("%s: nobody could fetch it from the node, because node.hcl has no operator block", secret.What),
-				"add an operator block (docs/guides/operator-access.md), or a sink outside the node"))
+				"add an operator block (see imagebuild help operator-access), or a sink outside the node"))
 		case directory != "" && !n.mayHaveVolume(directory):
 			errs = append(errs, hints.With(
 				fmt.Errorf("%s: nobody could read the sink %s, which is on the node's own disk", secret.What, secret.Sink.Name()),

@@ -153,7 +153,7 @@ func (p *planner) replaceAuditDevice(subject, name string, d auditDevice, obstac
 		commands = append(commands, command(enable...))
 		remedy = "Create " + p.product.Audit + " on every old member, owned by the server's account, and enable a device " +
 			"that writes there. Then disable the old device. Its salt is lost, and with it the way to search its old entries " +
-			"for a value. docs/guides/logs.md says how the entries leave a node."
+			"for a value. To send the entries off a node, see imagebuild help logs."
 	}
 	p.find(Blocker, subject, obstacle, remedy, append(commands, command("vault", "audit", "disable", "--", name))...)
 }

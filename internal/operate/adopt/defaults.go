@@ -74,7 +74,7 @@ func (p *planner) openBaoDefaults() {
 		p.old.top.values[key] = []string{"false"}
 	}
 	p.find(Change, settings.Listener+".disable_unauthed_*", "On a node, a rekey and the generation of a root token need a token.",
-		"Give the key holders a login with the policy strongroom-break-glass (docs/guides/roles.md).")
+		"Give the key holders a login with the policy strongroom-break-glass (see imagebuild help create-roles).")
 }
 
 // redundancyZone keeps nodes from sharing the zone of one old member, and from introducing zones into a cluster

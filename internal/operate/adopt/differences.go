@@ -116,5 +116,5 @@ func explainStrictEgress(p *planner, k *item) {
 	p.find(Change, k.path(), "A node connects only to the members, to the hosts in firewall.egress, and to those that node.hcl "+
 		"implies, such as the seal's. Strict egress allows the implied hosts by name and port.",
 		"`imagebuild node check --format json` lists the implied hosts. If the old members use a proxy, "+
-			"pass --set proxy.url=URL (docs/guides/outbound.md).")
+			"pass --set proxy.url=URL (see imagebuild help node-proxy).")
 }

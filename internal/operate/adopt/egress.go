@@ -126,7 +126,7 @@ func (p *planner) askForEgress(k *item, unknown usersOf, strict bool) {
 	case len(unknown) == 0:
 	case k.answered:
 		p.find(Change, "outbound connections", "Only your answer for firewall.egress can allow "+unknown.String()+".",
-			"Check that it does. A node logs each connection that it refuses (docs/guides/outbound.md).")
+			"Check that it does. A node logs each connection that it refuses (see imagebuild help blocked-connections).")
 	case strict:
 		k.ask("A node refuses outbound connections that have no rule. Add NAME:PORT, *.DOMAIN:PORT or NETWORK:PORT to allow "+
 			unknown.String()+". The answer may be empty.", "db.example.net:5432")
@@ -158,7 +158,7 @@ func (p *planner) checkName(subject, host string) {
 	if needsLocalResolver(host) {
 		p.find(Change, subject, "The name "+host+" may resolve only through a member's /etc/hosts, search domains or local resolver. "+
 			"A node asks only the DNS servers of its network.",
-			"Use a full name that these servers know, or set nameservers in the network block (docs/guides/network.md).")
+			"Use a full name that these servers know, or set nameservers in the network block (see imagebuild help network).")
 	}
 }
 

@@ -130,7 +130,7 @@ func (p *planner) storage() {
 		}
 		clear(s.values)
 		p.find(Blocker, s.name(""), "A node stores its data with Raft alone, and cannot join this cluster.",
-			"Migrate the old members to Raft with `"+p.program()+" operator migrate` (docs/guides/move.md), and run this command again.")
+			"Migrate the old members to Raft with `"+p.program()+" operator migrate` (see imagebuild help move-storage), and run this command again.")
 	}
 	const key = "performance_multiplier"
 	s := p.old.first("storage")

@@ -99,7 +99,7 @@ func (p *planner) reportProxiesOnly(s *stanza) {
 	if p.Server == "openbao" && s.get(key) == "deny_unauthorized" {
 		p.find(Blocker, s.name(key), "OpenBao closes the listener at "+listenerAddress(s)+" for good when anybody other "+
 			"than a proxy connects, as a joining node or the rollout may.",
-			"Change it to allow_authorized on the old members first, and restart them one at a time (docs/guides/listeners.md).")
+			"Change it to allow_authorized on the old members first, and restart them one at a time (see imagebuild help listeners).")
 	}
 }
 
@@ -115,7 +115,7 @@ func (p *planner) reportBinding(s *stanza) {
 
 func (p *planner) plainHTTP(s *stanza) {
 	p.find(Blocker, s.name("tls_disable"), "The listener at "+listenerAddress(s)+" serves plain HTTP. A node serves only TLS, "+
-		"and joins only members that do.", "Move the old members and their clients to TLS first (docs/guides/move.md).")
+		"and joins only members that do.", "Move the old members and their clients to TLS first (see imagebuild help move-tls).")
 }
 
 // port sets a parameter to a port of the old configuration.

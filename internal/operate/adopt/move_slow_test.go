@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// oldMachine follows docs/guides/move.md with a complete Vault. Only paths, addresses and the account are replaced.
+// oldMachine follows docs/existing/move.md with a complete Vault. Only paths, addresses and the account are replaced.
 type oldMachine struct {
 	*site
 	section      string

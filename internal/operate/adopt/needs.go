@@ -32,7 +32,7 @@ var (
 		"If the members run in Kubernetes, write all three into the configuration, and set disable_local_ca_jwt."}
 	localFile = caveat{Change,
 		"The configuration names a file on the member, which a node does not have.",
-		"Put the content into the mount's configuration, or bake a CA certificate into /etc/ssl/certs and name it there (docs/reference/builder.md)."}
+		"Put the content into the mount's configuration, or bake a CA certificate into /etc/ssl/certs and name it there (see imagebuild help packer)."}
 )
 
 // reach adds addresses, each a URL or HOST[:PORT]. usualPort is for those that state neither a port nor a known scheme.

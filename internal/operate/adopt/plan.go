@@ -171,5 +171,5 @@ func (p *planner) combine() {
 		"such as VAULT_UI, VAULT_LOG_LEVEL, HTTPS_PROXY or the credentials of a cloud.",
 		"Look at the unit and its EnvironmentFile on a member, and add what they set to node.hcl.")
 	p.find(Change, "trust store", "A node has neither the CA certificates that were installed on the old members nor their /etc/hosts.",
-		"If the seal or a mount relies on a private CA there, bake it into /etc/ssl/certs (docs/reference/builder.md). Put such names into DNS.")
+		"If the seal or a mount relies on a private CA there, bake it into /etc/ssl/certs (see imagebuild help packer). Put such names into DNS.")
 }

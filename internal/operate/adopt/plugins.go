@@ -19,7 +19,7 @@ func (p *planner) plugins() {
 	}
 	if len(p.old.take("plugin")) > 0 {
 		p.find(Blocker, "plugin", "The configuration declares plugins. A node downloads none, and runs only those in its image.",
-			"Add a plugin block for each to "+TemplateFile+", and register them through the API (docs/guides/plugins.md).")
+			"Add a plugin block for each to "+TemplateFile+", and register them through the API (see imagebuild help plugins).")
 	}
 	if p.in.Cluster == nil || p.in.Cluster.plugins == nil {
 		if directory != "" {
@@ -47,6 +47,6 @@ func (p *planner) plugins() {
 	if len(files) > 0 {
 		p.find(Change, "plugins", "The bake needs the programs of the cluster's plugins, and checks them against the digests in the catalogue.",
 			"Copy "+list(distinct(files))+" from "+cmp.Or(directory, "the plugin directory")+" on a member to the directory "+
-				pluginFolder+" beside "+TemplateFile+". Bake the libraries and files that they use, too (docs/guides/plugins.md).")
+				pluginFolder+" beside "+TemplateFile+". Bake the libraries and files that they use, too (see imagebuild help plugins).")
 	}
 }

@@ -51,12 +51,12 @@ func (p *planner) reach() {
 		p.find(Blocker, "api_addr", "No node can reach a member's API at "+found+". Nodes redirect clients to the address that "+
 			"the active member announces, and the rollout connects to it.",
 			"On the old member, set api_addr to an address that other machines reach and that its certificate contains. "+
-				"VAULT_API_ADDR overrides the setting. Then restart the member (docs/guides/move.md).")
+				"VAULT_API_ADDR overrides the setting. Then restart the member (see imagebuild help move-addresses).")
 	}
 	if found := unreachableAmong(clusterAddrs); found != "" {
 		p.find(Blocker, "cluster_addr", "No node can reach a member at the cluster address "+found+", so no node can take part in the cluster.",
 			"On the old member, set cluster_addr to an address that other machines reach. VAULT_CLUSTER_ADDR overrides the setting. "+
-				p.activateClusterAddr()+" (docs/guides/move.md).")
+				p.activateClusterAddr()+" (see imagebuild help move-addresses).")
 	}
 }
 
@@ -116,7 +116,7 @@ func (p *planner) reachListeners(c *configuration, apiAddr string) {
 		return
 	}
 	const bind = " in the old member's listener to an address that other machines reach, and restart the member. " +
-		"Limit the port in its firewall first (docs/guides/move.md)."
+		"Limit the port in its firewall first (see imagebuild help move-addresses)."
 	if !slices.ContainsFunc(api, acceptsNodes) && !p.isForwarded(apiAddr, api) {
 		p.find(Blocker, "listener.tcp.address", "A member's API listens only at "+list(api)+", where no node can join it.", "Set address"+bind)
 	}

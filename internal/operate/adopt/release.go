@@ -107,7 +107,7 @@ func (p *planner) certificates() {
 		p.find(Change, "tls", "A node gets its certificate, its key and the cluster's CA as the credentials "+
 			"strongroom.tls.crt, strongroom.tls.key and strongroom.tls.ca.",
 			"Issue the certificate from the CA of the old members, for the host of api_addr, with the usages serverAuth and "+
-				"clientAuth. A tls block can name other sources (docs/reference/node-config.md).")
+				"clientAuth. A tls block can name other sources (see imagebuild help node-tls).")
 		return
 	}
 	block := p.node.block("tls", "")

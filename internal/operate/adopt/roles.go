@@ -48,7 +48,7 @@ func (p *planner) roles() {
 		}
 	}
 	p.find(Change, "snapshot", "A backup job on the old members ends with them, and nodes take no backups without a snapshot block.",
-		"Add a snapshot block to node.hcl (docs/guides/backup.md).")
+		"Add a snapshot block to node.hcl (see imagebuild help backups).")
 }
 
 // missingAccess lists what is known to be missing.

@@ -70,7 +70,7 @@ func (p *planner) seals() {
 	}
 	if s.label == "shamir" {
 		p.find(Change, "seal", "With a Shamir seal, the key holders must unseal each new node before it can join, and after each reboot.",
-			"Have them ready during the rollout, or change to auto-unseal (docs/guides/seals.md).")
+			"Have them ready during the rollout, or change to auto-unseal (see imagebuild help change-seal).")
 		return
 	}
 	p.seal(s)
@@ -81,7 +81,7 @@ func (p *planner) seal(s *stanza) {
 	if s.label == "pkcs11" {
 		p.Parameters[plugins.LibraryParameter] = cmp.Or(s.get("lib"), exampleLibrary)
 		p.find(Change, s.name("lib"), "The HSM's library and its files must be part of the image, and the template does not install them.",
-			"Add a provisioner for them, and the parameters pkcs11_files and pkcs11_devices (docs/guides/hsm.md).")
+			"Add a provisioner for them, and the parameters pkcs11_files and pkcs11_devices (see imagebuild help hsm).")
 	}
 	if s.label == "transit" && len(s.values) == 0 {
 		p.find(Change, "seal", "The optional settings of the seal are not known, such as namespace and the CA of its server.",

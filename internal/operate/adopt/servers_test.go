@@ -151,7 +151,7 @@ func (r readOnly) RoundTrip(request *http.Request) (*http.Response, error) {
 	return r.transport.RoundTrip(request)
 }
 
-// pageBlock returns the code in a section of docs/guides/move.md that contains a text, from its first line.
+// pageBlock returns the code in a section of docs/existing/move.md that contains a text, from its first line.
 func pageBlock(t *testing.T, section, containing string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/existing/move.md")

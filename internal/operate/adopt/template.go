@@ -10,7 +10,7 @@ import (
 )
 
 // templateText takes the default of the version, the product, the profile, the parameters and the plugins.
-const templateText = `# Written by imagebuild adopt. It bakes the image for the node.hcl beside it. docs/reference/builder.md describes the attributes.
+const templateText = `# Written by imagebuild adopt. It bakes the image for the node.hcl beside it. For the attributes, see imagebuild help packer.
 
 packer {
   required_version = ">= 1.12.0"

@@ -46,7 +46,7 @@ func (p *planner) reportUnread() {
 	}
 	if len(denied) > 0 {
 		p.find(Unknown, "token", "The token is invalid, or may not read "+list(denied)+".",
-			"Use a token of the root namespace with the policy in docs/guides/move.md, and with these rules: "+strings.Join(rules, " "))
+			"Use a token of the root namespace with the policy that imagebuild help move-read shows, and with these rules: "+strings.Join(rules, " "))
 	}
 }
 

@@ -117,7 +117,7 @@ func (p *planner) renderNode() {
 		p.node.key("seal").ask("Replace this line by the block of a seal that nodes support.", "transit")
 	}
 	var r rendering
-	r.line(p.node, "# Written by imagebuild adopt. docs/reference/node-config.md describes the keys, and docs/guides/move.md the next steps.")
+	r.line(p.node, "# Written by imagebuild adopt. See imagebuild help node-config for the keys, and imagebuild help move for the next steps.")
 	open := slices.DeleteFunc(p.node.keys(), func(k *item) bool { return k.question == "" })
 	if len(open) > 0 {
 		r.line(p.node, "# A node refuses this file until you have replaced the word in capitals below each comment.")

@@ -1,5 +1,5 @@
 // Package attestation decides whether a machine may be trusted with a secret that its TPM will keep: key shares, or the
-// recovery key of its disk. docs/guides/attestation.md describes the checks.
+// recovery key of its disk. docs/operate/firmware.md#verify-a-node-from-outside describes the checks.
 package attestation
 
 import (
@@ -152,7 +152,7 @@ func (p Policy) checkImage(d *attest.Document) error {
 	err := appraise.CheckImages(d, p.Images, p.Earlier)
 	if errors.Is(err, eventlog.ErrEarlierProgram) {
 		return hints.With(fmt.Errorf("cannot verify which image the machine runs (%w)", err),
-			`boot it straight from the disk, without a menu or another boot loader: see "Programs before the image" in docs/reference/measurements.md`)
+			`boot it straight from the disk, without a menu or another boot loader: see imagebuild help boot-programs`)
 	}
 	if err != nil {
 		return hints.With(fmt.Errorf("the machine runs none of the expected images (%w)", err), hint)
@@ -163,7 +163,7 @@ func (p Policy) checkImage(d *attest.Document) error {
 func (p Policy) checkAuthority(boot eventlog.SecureBoot) error {
 	if err := boot.CheckAuthorities(appraise.Signers(slices.Concat(p.Images, p.Earlier)...)); err != nil {
 		return hints.With(fmt.Errorf("%w, so another system may be able to open what is sealed", err),
-			`turn the option ROMs off, or allow them by their digests: see "Option ROMs" in docs/guides/secure-boot.md`)
+			`turn the option ROMs off, or allow them by their digests: see imagebuild help option-roms`)
 	}
 	return nil
 }

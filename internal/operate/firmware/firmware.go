@@ -1,5 +1,5 @@
 // Package firmware acts for an admin whose machines get other firmware or other keys. It announces such a change, and
-// gives the recovery key to a node that a change has locked. docs/guides/firmware.md describes the procedures.
+// gives the recovery key to a node that a change has locked. docs/operate/firmware.md#change-the-firmware-or-its-keys describes the procedures.
 package firmware
 
 import (
@@ -39,7 +39,7 @@ func Find(ctx context.Context, n *nodeclient.Node) (*Target, error) {
 	}
 	if status.Binding == nil {
 		return nil, hints.With(errors.New("the node's data is not encrypted, or its image is from a release before 0.4.0"),
-			"an encrypted node needs a current image before its firmware changes: see docs/guides/firmware.md")
+			"an encrypted node needs a current image before its firmware changes: see imagebuild help firmware")
 	}
 	return &Target{Recipient: holder.Recipient{Pinned: pinned, Status: status}}, nil
 }

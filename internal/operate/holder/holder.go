@@ -1,7 +1,7 @@
 // Package holder acts for a key holder on a workstation: it fetches encrypted shares, decides which share a node
 // requires and whether the node may have it, unseals, and takes part in a rekey or the generation of a root token.
 //
-// Shares are decrypted in memory only. docs/guides/key-holders.md describes the procedures.
+// Shares are decrypted in memory only. docs/operate/key-holders.md describes the procedures.
 package holder
 
 import (

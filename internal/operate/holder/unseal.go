@@ -161,7 +161,7 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 		}
 	case t.Status.Server.RefusesShares:
 		t.Err = hints.With(errors.New("the server reports that it was removed from its cluster, and accepts no share"),
-			"an admin must reset or replace the node: docs/guides/members.md#a-member-reports-that-it-was-removed")
+			"an admin must reset or replace the node: see imagebuild help known-issues")
 	default:
 		t.Err = hints.With(fmt.Errorf("the server cannot take a share in the state %q", state), "imagebuild node status shows why")
 	}
@@ -206,7 +206,7 @@ func (u *Unsealer) checkSeal(s messages.Seal) error {
 	switch {
 	case s.Sealed && s.Migration && !u.Migrate:
 		return hints.With(errors.New("the server waits for a migration of its seal"),
-			"run imagebuild unseal --migrate if that is intended: docs/guides/seals.md")
+			"run imagebuild unseal --migrate if that is intended: see imagebuild help change-seal")
 	case s.Type != "shamir" && !u.Migrate && !s.Sealed:
 		return fmt.Errorf("the server unseals itself after a restart, with the seal %s", s.Type)
 	}

@@ -25,7 +25,7 @@ func (e *ClockError) Error() string {
 func (e *ClockError) Unwrap() error { return e.Refusal }
 
 // ClockGuide describes the remedies for a wrong clock.
-const ClockGuide = "docs/guides/operator-access.md#a-node-whose-clock-is-wrong"
+const ClockGuide = "see imagebuild help wrong-clock"
 
 // explainRefusal reads the node's time from the header Date, which all releases send.
 func (n *Node) explainRefusal(response *http.Response, refusal error) error {

@@ -11,7 +11,7 @@ import (
 func (s *Session) Expiring() []expiry.Entry {
 	e := expiry.Entry{
 		Kind: expiry.Certificate, Name: "context.certificate",
-		Remedy: "renew it with `imagebuild certificate issue`: docs/guides/certificates.md#people",
+		Remedy: "renew it with `imagebuild certificate issue`: see imagebuild help tasks-by-hand",
 	}
 	chain, err := x509.ParseCertificates(slices.Concat(alternatives(&s.certificate)[0].Certificate...))
 	if err != nil {

@@ -109,7 +109,7 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 	}
 	if len(survivors) == 0 {
 		return Member{}, hints.With(errors.New("no node that has answered has usable Raft data"),
-			"restore a backup into a new cluster: docs/guides/restore.md")
+			"restore a backup into a new cluster: see imagebuild help restore")
 	}
 	best, found := first(survivors, func(m Member) bool { return !p.isLeftOut(m) })
 	if !found {

@@ -63,7 +63,7 @@ func CheckConstraints(root *x509.Certificate, names []string) error {
 	}
 	return hints.With(fmt.Errorf("the root CA cannot certify %.255q, because it is constrained to %s", name, describeConstraints(root)),
 		"choose a name or an address within these; or add it to "+ScopeFile+", and change the root CA before a node uses it: "+
-			"docs/guides/certificates.md#name-constraints")
+			"see imagebuild help name-constraints")
 }
 
 func checkLoginConstraints(ca *x509.Certificate, logins []string) error {

@@ -17,7 +17,7 @@ import (
 // who run the company's CA.
 
 const (
-	crossGuide = "docs/guides/certificates.md#your-companys-ca"
+	crossGuide = "see imagebuild help company-ca"
 	signAgain  = "have the request signed again, "
 	// maxPath is the number of the company's certificates that a chain may contain.
 	maxPath = 8

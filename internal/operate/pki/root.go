@@ -117,7 +117,7 @@ func OpenRoot(dir string) (*Root, error) {
 	}
 	if end := ca.Certificate.NotAfter; time.Now().After(end) {
 		return nil, hints.With(fmt.Errorf("the CA in %s expired on %s", dir, end.Format(time.DateOnly)),
-			"check this computer's clock, or replace the CA: docs/guides/certificates.md#change-the-root-ca")
+			"check this computer's clock, or replace the CA: see imagebuild help change-root-ca")
 	}
 	if _, hasKey, _ := ReadCertificates(public); hasKey {
 		return nil, hints.With(fmt.Errorf("%s contains a private key, but the file is for all nodes and clients", public),
@@ -125,7 +125,7 @@ func OpenRoot(dir string) (*Root, error) {
 	}
 	if err := checkRoot(ca.Certificate); err != nil {
 		return nil, hints.With(fmt.Errorf("cannot use the CA in %s: %w", dir, err),
-			"give the cluster a root CA of its own: docs/guides/certificates.md#change-the-root-ca")
+			"give the cluster a root CA of its own: see imagebuild help change-root-ca")
 	}
 	nodes, err := ReadScope(dir)
 	if err != nil {

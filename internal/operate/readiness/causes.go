@@ -102,10 +102,10 @@ func fullDisks(n *operator.NodeStatus) (causes []Cause) {
 		switch {
 		case isFullDataDisk(d):
 			causes = append(causes, Cause{Kind: FullDataDisk, Problem: problem,
-				Remedy: "enlarge the disk, and then reboot the node: docs/guides/emergencies.md#full-disk"})
+				Remedy: "enlarge the disk, and then reboot the node: see imagebuild help full-disk"})
 		case d.IsFull():
 			causes = append(causes, Cause{Kind: FullOtherDisk, Problem: problem,
-				Remedy: "keep fewer files there, or use a larger disk: docs/guides/disks.md#respond-to-an-alert"})
+				Remedy: "keep fewer files there, or use a larger disk: see imagebuild help disk-alerts"})
 		}
 	}
 	return causes

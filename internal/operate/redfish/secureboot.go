@@ -43,7 +43,7 @@ func (s secureBootState) trusts(c *x509.Certificate) bool {
 	})
 }
 
-const enrolByHand = "enrol the image's certificate in the firmware's menu, as docs/guides/secure-boot.md describes"
+const enrolByHand = "enrol the image's certificate in the firmware's menu (see imagebuild help enrol-keys)"
 
 func (m *Machine) secureBoot(ctx context.Context, s system) (state secureBootState, err error) {
 	if s.SecureBoot == "" {

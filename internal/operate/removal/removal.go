@@ -126,7 +126,7 @@ func (r Removal) Retry(ctx context.Context, attempt func() error) error {
 			return err
 		}
 		if quorum.NoAccess(err) {
-			return hints.With(err, "use a token with the policy of a rollout, which docs/guides/upgrades.md shows")
+			return hints.With(err, "use a token with the policy of a rollout, which imagebuild help rollout-by-hand shows")
 		}
 		if err.Error() != said && ctx.Err() == nil {
 			said = err.Error()

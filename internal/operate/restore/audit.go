@@ -12,7 +12,7 @@ import (
 )
 
 // auditRemedy is for a conflict that no check could see before the upload.
-const auditRemedy = "if the server's log names an audit device, give that device a new name in node.hcl (docs/guides/restore.md)"
+const auditRemedy = "if the server's log names an audit device, give that device a new name in node.hcl (see imagebuild help restore-limits)"
 
 // checkAudit refuses a target that could not become active with the audit devices in the archive.
 func (r *run) checkAudit(ctx context.Context) error {

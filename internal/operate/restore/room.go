@@ -40,7 +40,7 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 	r.out.Unpacked, r.out.Room = r.archive.unpacked, r.archive.unpacked+database
 	if r.Free > 0 && r.Free < r.out.Room {
 		return hints.With(fmt.Errorf("the node has %s free on its data partition, and needs up to %s", Size(r.Free), Size(r.out.Room)),
-			"give it a larger disk: docs/guides/disks.md")
+			"give it a larger disk: see imagebuild help enlarge-disk")
 	}
 	if r.Agents == nil {
 		return nil
@@ -87,7 +87,7 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 	}
 	if len(short) > 0 {
 		return hints.With(errors.Join(short...),
-			"give it a larger disk, or try anyway with imagebuild snapshot restore --ignore-room: docs/guides/restore.md")
+			"give it a larger disk, or try anyway with imagebuild snapshot restore --ignore-room: see imagebuild help restore-limits")
 	}
 	return context.Cause(ctx)
 }

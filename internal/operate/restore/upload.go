@@ -74,11 +74,11 @@ func explain(err error) error {
 	case err == nil:
 		return nil
 	case strings.Contains(err.Error(), " /tmp/snapshot") && strings.Contains(err.Error(), "no space left"):
-		return hints.With(err, "the server's temporary directory is full; in images without the control vault-scratch-on-data it has only 64 MiB: docs/guides/restore.md")
+		return hints.With(err, "the server's temporary directory is full; in images without the control vault-scratch-on-data it has only 64 MiB: see imagebuild help restore-limits")
 	case strings.Contains(err.Error(), "no space left"):
-		return hints.With(err, "the node's data partition is full; give it a larger disk: docs/guides/restore.md")
+		return hints.With(err, "the node's data partition is full; give it a larger disk: see imagebuild help enlarge-disk")
 	case fromServer(err) && strings.Contains(err.Error(), "i/o timeout"):
-		return hints.With(err, "the upload has exceeded the server's http_read_timeout; run the command closer to the node, or raise the parameter upload_timeout: docs/guides/restore.md")
+		return hints.With(err, "the upload has exceeded the server's http_read_timeout; run the command closer to the node, or raise the parameter upload_timeout: see imagebuild help restore-limits")
 	}
 	return err
 }

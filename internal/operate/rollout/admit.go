@@ -36,7 +36,7 @@ func (t Target) Admits(c Cluster) error {
 		}
 		own, ownKnown := release.Parse(t.Release)
 		if active, known := release.Parse(m.Release); ownKnown && known && own.Line().Before(active.Line()) {
-			return cannot("bake the image with that release or a newer one; to go back, restore a snapshot into a new cluster (docs/guides/restore.md)",
+			return cannot("bake the image with that release or a newer one; to go back, restore a snapshot into a new cluster (see imagebuild help restore)",
 				"its server is release %s, which is older than %s of the active node %s", own, active, m.ID)
 		}
 		for _, name := range sharedPorts {

@@ -55,7 +55,7 @@ func (r *run) beginWithoutRecord(c Cluster, failure error) (waitsFor string, _ e
 		return "", hints.With(fmt.Errorf("members without an agent cannot be replaced without a record: %w", failure),
 			"create the engine strongroom/ and the policy strongroom-rollout with imagebuild roles install")
 	}
-	r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size (docs/guides/upgrades.md)", failure))
+	r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size (see imagebuild help rollout-by-hand)", failure))
 	if r.Size == 0 && len(c.Members)%2 == 0 {
 		// Without a record this is the only trace of a run that has lost a member.
 		return "", hints.With(errors.New(members(len(c.Members))+", an even number: an earlier rollout may have removed one"), "pass the intended number with imagebuild rollout --size")

@@ -21,7 +21,7 @@ const DefaultAgentPort = 9810
 // reached with the same certificates as the servers. VAULT_PROXY_ADDR is only for the servers, and its proxy may allow no
 // other port.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {
-	c, err := vaultclient.ReadEnvironment(vaultclient.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
+	c, err := vaultclient.ReadEnvironment(vaultclient.Needs{DefaultAddress: true, Hint: "imagebuild help rollout-by-hand has the policy for its token"})
 	if err != nil {
 		return nil, err
 	}

@@ -183,7 +183,7 @@ func (t Target) keepsSeal(ctx context.Context, api API, c Cluster) error {
 		}
 		if changing {
 			return hints.With(errors.New(m.ID+" is changing its seal, and nodes cannot be replaced meanwhile"),
-				"finish the change first, or take it back (docs/guides/seals.md)")
+				"finish the change first, or take it back (see imagebuild help change-seal)")
 		}
 	}
 	return nil

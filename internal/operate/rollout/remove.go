@@ -79,7 +79,7 @@ func (r *run) underLock(ctx context.Context, c Cluster, old Member, attempt remo
 	err = attempt(ctx, underLock)
 	if quorum.NoAccess(err) && !locked && !d.Unlocked {
 		// Tokens with the policy of earlier releases keep working.
-		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/guides/upgrades.md)", err))
+		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (see imagebuild help rollout-by-hand)", err))
 		d.Unlocked = true
 		err = attempt(ctx, underLock)
 	}

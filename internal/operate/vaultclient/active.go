@@ -155,7 +155,7 @@ func reachHint(err error) string {
 func usable(s *Server, clusterID string) error {
 	switch h := s.Found; {
 	case !h.Initialized:
-		return hints.With(fmt.Errorf("the server at %s is not initialised", s.Address), "run vault operator init, and put its root token into VAULT_TOKEN: docs/guides/restore.md")
+		return hints.With(fmt.Errorf("the server at %s is not initialised", s.Address), "run vault operator init, and put its root token into VAULT_TOKEN: see imagebuild help restore-by-hand")
 	case h.Sealed:
 		return hints.With(fmt.Errorf("the server at %s is sealed", s.Address),
 			"unseal it; if an earlier run has restored the archive, restart the machine and use the unseal keys of the archive's cluster")

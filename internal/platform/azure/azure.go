@@ -53,7 +53,7 @@ func Platform() scalinggroup.Cloud {
 			"terraform_data.backup_guard":              "",
 		},
 		AfterDeletion: "Azure retains the module's key vault with its name, the key and the first key shares for 90 days. " +
-			"A new cluster of this name in this resource group recovers it, and then needs docs/guides/new-cluster.md#empty-the-sinks.",
+			"A new cluster of this name in this resource group recovers it, and then needs it emptied: see imagebuild help empty-sinks.",
 		OwnQuestions: questions(),
 		Template:     template,
 		Sample:       sample,

@@ -108,7 +108,7 @@ fingerprint = {{string .Fingerprint}}
 {{- end}}
 }`
 
-const netbootTemplate = `# Without firmware, some network cards receive nothing, also in the installer: docs/guides/hardware.md lists them.
+const netbootTemplate = `# Without firmware, some network cards receive nothing, also in the installer: see imagebuild help hardware.
 network_firmware = true
 
 netboot {

@@ -166,6 +166,6 @@ func (p *driver) adviceIfDead(name string) string {
 	if !p.view.Serves() || !rack.HasSecrets(p.Written, name) {
 		return ""
 	}
-	return "if " + name + " is broken for good, see docs/start/keep.md#replace-a-machine, and run " +
+	return "if " + name + " is broken for good, see imagebuild help replace-machine, and run " +
 		p.run.UpCommand("--replace-machine", name)
 }

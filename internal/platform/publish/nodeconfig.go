@@ -30,7 +30,7 @@ func NodeConfig(path string, image Image) ([]byte, error) {
 		content = decoded // secretIn finds nothing in UTF-16; node.Parse reports what cannot be decoded
 	}
 	if what := secretIn(content); what != "" {
-		return nil, hints.With(fmt.Errorf("%s contains %s, which would be readable in the launch template", path, what), "use a reference such as \"credential:strongroom.seal.token\" (docs/reference/node-config.md)")
+		return nil, hints.With(fmt.Errorf("%s contains %s, which would be readable in the launch template", path, what), "use a reference such as \"credential:strongroom.seal.token\" (see imagebuild help references)")
 	}
 	if err := parseNodeConfig(filepath.Base(path), content, image); err != nil {
 		return content, err

@@ -111,7 +111,7 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 func (c Cloud) checkSettings(s clusterdir.Settings) error {
 	if s.Adopted != nil {
 		return hints.With(errors.New("in a cloud, init writes only new clusters, because the module chooses the seal and the members"),
-			"leave --from out, or follow docs/guides/move.md")
+			"leave --from out, or see imagebuild help move-cloud")
 	}
 	if err := checkSize(s.Nodes); err != nil {
 		return clusterdir.AnswerError{Flag: "nodes", Err: err}

@@ -44,7 +44,7 @@ func (s *Provider) statedEgress() derived.StatedEgress {
 	return derived.StatedEgress{Place: s.root.place(argument), Entries: texts(list), IsExpression: !isPlain}
 }
 
-const deriveHint = "or let up derive the value: docs/reference/directory-cloud.md#derived-arguments"
+const deriveHint = "or let up derive the value: see imagebuild help derived-arguments"
 
 func (s *Provider) statedShares() derived.StatedShares {
 	stated := derived.StatedShares{Place: s.root.place(holdersArgument), Fix: "correct the argument, " + deriveHint}

@@ -22,21 +22,21 @@ type Hardening struct {
 	// The profile to harden for, in the form `SERVER/PLATFORM`. The server is `vault` or `openbao`, and
 	// the platform is `vm`, `cloud` or `metal`, or `container` for the lab. Defaults to the installed server on `vm`.
 	Profile string `mapstructure:"profile"`
-	// Values for the [parameters of the controls](../guides/controls.md#set-a-parameter).
+	// Values for the [parameters of the controls](operate/image.md#set-a-parameter).
 	// `imagebuild controls` lists the parameters and their defaults.
 	Parameters map[string]string `mapstructure:"parameters"`
 	// The path of a PEM file with CA certificates. A node trusts only these CAs when it
-	// [fetches node.hcl](node-config.md#how-the-node-gets-it) from an HTTPS URL. Without this attribute, the node
+	// [fetches node.hcl](reference/node-config.md#how-the-node-gets-it) from an HTTPS URL. Without this attribute, the node
 	// refuses every such URL.
 	NodeConfigCA string `mapstructure:"node_config_ca"`
 	// The paths of files with
-	// [controls of your own](../guides/controls.md#add-controls-of-your-own), which are applied and verified like the built-in
+	// [controls of your own](operate/image.md#add-controls-of-your-own), which are applied and verified like the built-in
 	// controls.
 	SiteControls []string `mapstructure:"site_controls"`
-	// The path of a file with [waivers](../guides/controls.md#waive-a-control), each of which allows a control to
+	// The path of a file with [waivers](operate/image.md#waive-a-control), each of which allows a control to
 	// fail until a date. An expired waiver fails the build.
 	Waivers string `mapstructure:"waivers"`
-	// [Allows one finding](../guides/image-verification.md#allow-a-finding) of the secret scan to stay in
+	// [Allows one finding](standalone/packer.md#allow-a-finding) of the secret scan to stay in
 	// the image. You can repeat this block. In the builder, a block that matches no finding fails the build.
 	AllowLeak []AllowLeakConfig `mapstructure:"allow_leak"`
 	// The path of the hostcheck binary to install, which must be statically linked (`CGO_ENABLED=0`).
@@ -45,7 +45,7 @@ type Hardening struct {
 	Hostcheck string `mapstructure:"hostcheck"`
 
 	// Signs the baseline against which hostcheck verifies the node. The builder also signs a
-	// [statement about the files of the artifact](../guides/image-verification.md#sign-a-bake). Without this block, nothing is
+	// [statement about the files of the artifact](standalone/packer.md#sign-a-bake). Without this block, nothing is
 	// signed.
 	Signing *SigningConfig `mapstructure:"signing"`
 
@@ -56,10 +56,10 @@ type Hardening struct {
 // ServerConfig is the block `vault` or `openbao`.
 type ServerConfig struct {
 	// The path of the Linux binary `vault` or `bao`, for the architecture of the image. The binary may
-	// be linked dynamically against libraries that the machine contains. Its [sandbox](../concepts/security-model.md#sandbox) then
+	// be linked dynamically against libraries that the machine contains. Its [sandbox](concepts/security-model.md#sandbox) then
 	// allows it to load them.
 	Binary string `mapstructure:"binary" required:"true"`
-	// The SHA-256 of the binary in hexadecimal, as the [release data source](release.md) returns it. The
+	// The SHA-256 of the binary in hexadecimal, as the [release data source](../.web-docs/components/data-source/release/README.md) returns it. The
 	// build fails if the binary has a different digest. Without this attribute, the binary is not verified.
 	SHA256 string `mapstructure:"sha256"`
 }
@@ -81,7 +81,7 @@ type AllowLeakConfig struct {
 type SigningConfig struct {
 	// The private key, which must be Ed25519 or ECDSA on P-256. Give either the path of a PEM file without
 	// a passphrase, or `vault:MOUNT/KEY` for a
-	// [key in the transit secrets engine](../guides/image-verification.md#keep-the-key-in-vault) of Vault or OpenBao.
+	// [key in the transit secrets engine](standalone/packer.md#keep-the-key-in-vault) of Vault or OpenBao.
 	Key string `mapstructure:"key" required:"true"`
 	// The time at which the signed statement expires, such as `2027-06-30T00:00:00Z`. By default it
 	// never expires. Only the builder accepts this attribute.

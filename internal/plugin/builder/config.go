@@ -33,7 +33,7 @@ type Config struct {
 	// A timestamp in Debian's snapshot archive, such as `20260131T000000Z`. Every bake then installs
 	// the packages of that moment. By default, the bake uses the current archive.
 	Snapshot string `mapstructure:"snapshot"`
-	// The path of a [lock file](../guides/image-verification.md#reproduce-an-image), such as
+	// The path of a [lock file](standalone/packer.md#reproduce-an-image), such as
 	// `"${path.root}/strongroom.lock"`. The first bake records every package and program in it. Later bakes install
 	// exactly those until you run `imagebuild lock --update`. Each image needs its own lock file. Without a lock file,
 	// packages are resolved once a day.
@@ -41,22 +41,22 @@ type Config struct {
 	// Additional packages to install. Each package adds to the attack surface. An element may
 	// also be the text of a file with one name on each line and optional comments, as in `[file("packages.txt")]`.
 	Packages []string `mapstructure:"packages"`
-	// Adds the [firmware of common network cards](../guides/hardware.md#firmware-for-network-cards) to `packages`. It requires a
+	// Adds the [firmware of common network cards](operate/firmware.md#firmware-for-network-cards) to `packages`. It requires a
 	// profile for `metal`. Defaults to `false`.
 	NetworkFirmware bool `mapstructure:"network_firmware"`
 
-	// Installs an [external plugin](../guides/plugins.md) of the server. You can repeat this block.
+	// Installs an [external plugin](operate/image.md#plugins) of the server. You can repeat this block.
 	Plugin []PluginConfig `mapstructure:"plugin"`
 
 	// The [formats](#formats) to write: `raw`, `qcow2`, `vmdk`, `vhd`, `raw.tar.gz`, `ova`, `iso` or
 	// `netboot`. Defaults to `raw` and `qcow2`.
 	Formats []string `mapstructure:"formats"`
 	// The free space to leave on the disk after the root. The first boot creates the
-	// [partitions](partitions.md) for the server's data, the audit log and `/var` in this space. The size of the
+	// [partitions](operate/disks.md#partitions) for the server's data, the audit log and `/var` in this space. The size of the
 	// disk is rounded up to a whole GiB. Free space takes no room in a sparse or compressed file. Defaults to `4GiB`,
 	// and to `1MiB` on the platform `container`.
 	DataPartitionSize string `mapstructure:"data_partition_size"`
-	// The logical [block size of the disks](../guides/hardware.md#disks-with-blocks-of-4096-bytes) that the image is for: `512` or
+	// The logical [block size of the disks](operate/firmware.md#disks-with-blocks-of-4096-bytes) that the image is for: `512` or
 	// `4096`. Defaults to `512`.
 	BlockSize int64 `mapstructure:"block_size"`
 	// The directory for the finished image. It is an error if the directory exists, unless
@@ -67,7 +67,7 @@ type Config struct {
 	// variable is set, and otherwise to `strongroom/image` in the user's cache directory.
 	CacheDirectory string `mapstructure:"cache_directory"`
 
-	// Gives the disk room for [two roots](../concepts/slots.md), so that nodes can be upgraded in place. It requires
+	// Gives the disk room for [two roots](concepts/node.md#slots), so that nodes can be upgraded in place. It requires
 	// the block `signing`. Without this block, the disk has one root and no boot loader.
 	Slots *SlotsConfig `mapstructure:"slots"`
 
@@ -78,7 +78,7 @@ type Config struct {
 	// Configures the format `iso`.
 	ISO *ISOConfig `mapstructure:"iso"`
 
-	// Scans the image for [known vulnerabilities](../guides/vulnerabilities.md#gate-a-bake) before it is published.
+	// Scans the image for [known vulnerabilities](operate/image.md#gate-a-bake) before it is published.
 	// Without this block, the image is not scanned.
 	Scan *ScanConfig `mapstructure:"scan"`
 
@@ -109,7 +109,7 @@ type PluginConfig struct {
 	// attribute, the build records the digest that the binary has.
 	SHA256 string `mapstructure:"sha256"`
 	// The semantic version of the plugin, such as `"v1.2.0"`. An image can contain
-	// [several versions](../guides/plugins.md#upgrade-a-plugin) of a plugin.
+	// [several versions](operate/image.md#upgrade-a-plugin) of a plugin.
 	Version string `mapstructure:"version"`
 	// The name of the file in the plugin directory. Defaults to `NAME-VERSION`, or to `NAME` without a version. For
 	// a plugin that a cluster has already registered, set it to the command in the cluster's catalogue.
@@ -118,7 +118,7 @@ type PluginConfig struct {
 
 // ScanConfig is the block `scan`.
 type ScanConfig struct {
-	// The paths of the [feeds](../guides/vulnerabilities.md#download-the-feeds) in the OSV format. Together they
+	// The paths of the [feeds](operate/image.md#scan-for-vulnerabilities) in the OSV format. Together they
 	// must cover the image's release of Debian, Go modules and the server, or the build fails.
 	Feeds []string `mapstructure:"feeds" required:"true"`
 	// The build fails if the newest record of a feed is older than this. Defaults to `168h`, which is a week.
@@ -131,15 +131,15 @@ type ScanConfig struct {
 	// Applies `fail_on` only to vulnerabilities with a severity. By default, a vulnerability that nobody
 	// has rated fails the build, whichever severity `fail_on` names.
 	OnlyRated bool `mapstructure:"only_rated"`
-	// Applies `fail_on` only to vulnerabilities with one of these [actions](../guides/vulnerabilities.md#scan-an-image): `bake`,
+	// Applies `fail_on` only to vulnerabilities with one of these [actions](operate/image.md#scan-for-vulnerabilities): `bake`,
 	// `upgrade`, `assess`, `rebuild` or `none`.
 	OnlyActions []string `mapstructure:"only_actions"`
-	// The path of a file that [accepts vulnerabilities](../guides/vulnerabilities.md#accept-a-finding) until a date.
+	// The path of a file that [accepts vulnerabilities](operate/image.md#accept-a-finding) until a date.
 	Waivers string `mapstructure:"waivers"`
 	// The IDs of vulnerabilities that you accept, such as `CVE-2026-1234`. They never fail the build.
 	Ignore []string `mapstructure:"ignore"`
 	// The path of a directory or zip file with records of the CVE List. With it, the bake determines which
-	// vulnerabilities of the kernel and of packages [are ruled out](scan.md#what-is-ruled-out), and writes
+	// vulnerabilities of the kernel and of packages [are ruled out](operate/image.md#what-is-ruled-out), and writes
 	// `vex.openvex.json`.
 	CVEList string `mapstructure:"cve_list"`
 }
@@ -153,7 +153,7 @@ type SecureBootConfig struct {
 	// firmware.
 	Certificate string `mapstructure:"certificate" required:"true"`
 	// Additional machines for which to
-	// [predict PCR 7](../guides/attestation.md#predict-pcr-7-for-firmware-with-other-keys). Each entry maps a name to a directory
+	// [predict PCR 7](operate/firmware.md#the-expected-measurements). Each entry maps a name to a directory
 	// with the firmware's signature lists `PK.esl`, `KEK.esl`, `db.esl` and `dbx.esl`. A missing file stands for an
 	// empty variable. The bake always predicts PCR 7 for a machine that has enrolled only the image's keys.
 	Firmware map[string]string `mapstructure:"firmware"`
@@ -176,13 +176,13 @@ type SlotsConfig struct {
 
 // NetbootConfig is the block `netboot`.
 type NetbootConfig struct {
-	// [Selects the disk](installer.md#choose-the-disk) for the node's data, as `id:NAME`,
+	// [Selects the disk](standalone/metal.md#choose-the-disk) for the node's data, as `id:NAME`,
 	// `size:900GB-1TB` or `label:NAME`. The selector must match exactly one disk, and partitions are created only on an
 	// empty disk. Exactly one of `data_disk` and `install_disk` is required.
 	DataDisk string `mapstructure:"data_disk"`
 	// Selects the disk to which the machine
-	// [installs the image](../guides/netboot.md#install-the-image-to-the-disk), in the same form as `data_disk`. The machine
-	// writes only to an empty disk. With the value `rack`, [`imagebuild rack`](../guides/rack-commands.md) names each machine's disk, and
+	// [installs the image](standalone/metal.md#install-the-image-to-the-disk), in the same form as `data_disk`. The machine
+	// writes only to an empty disk. With the value `rack`, [`imagebuild rack`](standalone/metal.md#install-a-rack) names each machine's disk, and
 	// the parameter `seed_keys` is required.
 	InstallDisk string `mapstructure:"install_disk"`
 	// The HTTPS URL of the directory that contains the bundle's `disk-DIGEST.img`. It is required
@@ -201,7 +201,7 @@ type NetbootConfig struct {
 
 // OVAConfig is the block `ova`.
 type OVAConfig struct {
-	// The number of processors of the [virtual machine](installer.md#the-virtual-machine-of-the-ova). Defaults to 2.
+	// The number of processors of the [virtual machine](standalone/metal.md#import-into-vsphere). Defaults to 2.
 	CPUs int `mapstructure:"cpus"`
 	// The memory of the virtual machine, all of which is reserved. Defaults to `8GiB`.
 	Memory string `mapstructure:"memory"`
@@ -211,7 +211,7 @@ type OVAConfig struct {
 
 // ISOConfig is the block `iso`.
 type ISOConfig struct {
-	// [Selects the disk](installer.md#choose-the-disk) to which the machine installs the image, as `id:NAME` or
+	// [Selects the disk](standalone/metal.md#choose-the-disk) to which the machine installs the image, as `id:NAME` or
 	// `size:900GB-1TB`. By default, the machine must have exactly one disk that is large enough. The machine writes
 	// only to an empty disk.
 	InstallDisk string `mapstructure:"install_disk"`

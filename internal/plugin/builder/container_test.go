@@ -21,7 +21,7 @@ const (
 	containerID   = "64323"
 )
 
-// unprivileged is a command in what docs/guides/packer.md says of a container: an ordinary user, a bounding set of two capabilities, and
+// unprivileged is a command in what docs/standalone/packer.md says of a container: an ordinary user, a bounding set of two capabilities, and
 // newuidmap and newgidmap with a capability each in place of the set-user-ID bit. Accounts and programs are changed in a mount
 // namespace that only this command sees.
 func unprivileged(t *testing.T, capabilities bool, dir string, environment []string, argv ...string) *exec.Cmd {
@@ -134,7 +134,7 @@ func TestContainerBake(t *testing.T) {
 		"PACKER_CONFIG_DIR=" + dir, "PACKER_CACHE_DIR=" + filepath.Join(cache, "packer"), "CHECKPOINT_DISABLE=1", "PACKER_NO_COLOR=1",
 	}
 	build := []string{filepath.Join(programs, "packer"), "build", "."}
-	// Red without what docs/guides/packer.md asks for, and it says what is missing.
+	// Red without what docs/standalone/packer.md asks for, and it says what is missing.
 	if out, code := plugintest.Run(t, unprivileged(t, false, dir, environment, build...)); code == 0 || !strings.Contains(out, "setcap cap_setuid=ep") {
 		t.Errorf("with the set-user-ID bit: exit status %d, want an error that names the capability", code)
 	}

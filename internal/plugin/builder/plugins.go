@@ -100,7 +100,7 @@ func (c *Config) hashPlugins(ctx context.Context) error {
 	}
 	if c.Parameters[plugins.LibraryParameter] != "" && c.Linking() == image.Static {
 		return hints.With(fmt.Errorf("parameters: %s: the server is linked statically, and cannot load a library", plugins.LibraryParameter),
-			"use the HSM build of the server, or add OpenBao's plugin for the seal pkcs11 (docs/guides/hsm.md)")
+			"use the HSM build of the server, or add OpenBao's plugin for the seal pkcs11 (see imagebuild help hsm)")
 	}
 	return nil
 }

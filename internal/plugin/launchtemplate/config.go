@@ -31,7 +31,7 @@ type Config struct {
 	OutputDirectory string `mapstructure:"output_directory"`
 	// The path of a node.hcl that every node receives as user data or metadata. The build fails if
 	// the file is invalid or contains anything that looks like a secret. Without this attribute, the nodes need
-	// [another source](node-config.md#how-the-node-gets-it) for node.hcl.
+	// [another source](reference/node-config.md#how-the-node-gets-it) for node.hcl.
 	NodeConfig string `mapstructure:"node_config"`
 	// Additional tags for the created resources and the nodes. On Google Cloud they become labels.
 	// On AWS, `auto_join` finds the nodes by one of these tags.
@@ -65,7 +65,7 @@ type AWSConfig struct {
 	// [permission to use it](#permissions-for-kms_key_id). Defaults to the account's default key.
 	KMSKeyID string `mapstructure:"kms_key_id"`
 	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
-	// smaller. The first boot creates the [data partitions](partitions.md) in the free space.
+	// smaller. The first boot creates the [data partitions](operate/disks.md#partitions) in the free space.
 	VolumeSize int `mapstructure:"volume_size"`
 	// If `true`, the nodes run on dedicated hardware (tenancy `dedicated`).
 	DedicatedTenancy bool `mapstructure:"dedicated_tenancy"`
@@ -106,7 +106,7 @@ type GCPConfig struct {
 	// `hyperdisk-balanced` for machine series that do not support Persistent Disk, such as N4 and C4.
 	DiskType string `mapstructure:"disk_type"`
 	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
-	// smaller. The first boot creates the [data partitions](partitions.md) in the free space.
+	// smaller. The first boot creates the [data partitions](operate/disks.md#partitions) in the free space.
 	DiskSize int `mapstructure:"disk_size"`
 	// If `true`, enables Secure Boot in Shielded VM. The builder's `secure_boot` block must sign
 	// the kernel image with a key that the firmware trusts.
@@ -148,7 +148,7 @@ type AzureConfig struct {
 	// The ID of a disk encryption set. Defaults to keys that the platform manages.
 	DiskEncryptionSetID string `mapstructure:"disk_encryption_set_id"`
 	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
-	// smaller. The first boot creates the [data partitions](partitions.md) in the free space.
+	// smaller. The first boot creates the [data partitions](operate/disks.md#partitions) in the free space.
 	DiskSize int `mapstructure:"disk_size"`
 	// If `true`, enables Secure Boot in Trusted Launch. The builder's `secure_boot` block must
 	// sign the kernel image with a key that the firmware trusts.

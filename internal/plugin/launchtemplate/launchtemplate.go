@@ -116,7 +116,7 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 	}
 	warn := func(result publish.Result) {
 		if p.config.NodeConfig == "" && result.ID != result.Image {
-			ui.Say("The template has no node_config: unless its nodes find a node.hcl elsewhere, Vault stays down on them (docs/reference/node-config.md)")
+			ui.Say("The template has no node_config: unless its nodes find a node.hcl elsewhere, Vault stays down on them (see imagebuild help node-config-sources)")
 		}
 	}
 	if p.config.DryRun.False() {

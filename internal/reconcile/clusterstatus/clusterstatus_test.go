@@ -180,7 +180,7 @@ var situations = []struct {
 		c.silence(1, 2)
 		c.Nodes[0].Status.Server.State = operator.ServerLeaderless
 		c.Nodes[0].Status.Members.Current = false
-	}, Down, 3, []string{"recover-quorum.md", "no leader has confirmed"}},
+	}, Down, 3, []string{"imagebuild help lost-quorum", "no leader has confirmed"}},
 	{"sealed", func(c *cluster) {
 		for _, n := range c.Nodes {
 			n.Status.Server = operator.ServerStatus{State: operator.ServerSealed, Unseal: &operator.UnsealStatus{Progress: 1, Required: 3}}
@@ -208,7 +208,7 @@ var situations = []struct {
 	}, Serving, 1, []string{"backup 3 days ago", "stayed sealed"}},
 	{"expiring CA", func(c *cluster) {
 		c.write(clusterdir.ClusterCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
-	}, Serving, 1, []string{"keys/ca.pem in 4 days", "certificates.md"}},
+	}, Serving, 1, []string{"keys/ca.pem in 4 days", "imagebuild help change-root-ca"}},
 	{"half applied", func(c *cluster) {
 		c.Nodes[1].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
 		c.Nodes[2].Status.ConfigDigest = "old"

@@ -37,8 +37,8 @@ func (c *collector) checkExpiry() {
 // ownExpiryDates lists the directory's CAs, and the certificate of a person who cannot issue their own.
 func (c *collector) ownExpiryDates() (entries []expiry.Entry) {
 	for _, e := range []expiry.Entry{
-		{Name: clusterdir.ClusterCA, Remedy: "change the CA as docs/guides/certificates.md describes"},
-		{Name: clusterdir.OperatorCA, Remedy: "change the CA as docs/guides/operator-access.md describes"},
+		{Name: clusterdir.ClusterCA, Remedy: "change the CA (see imagebuild help change-root-ca)"},
+		{Name: clusterdir.OperatorCA, Remedy: "change the CA (see imagebuild help change-operator-ca)"},
 	} {
 		cas, _, err := pki.ReadCertificates(c.run.Dir.Path(e.Name))
 		if err != nil {

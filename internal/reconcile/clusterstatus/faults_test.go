@@ -72,7 +72,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		}, "data partition", "must unseal"},
 		"full audit disk": {func(c *cluster) {
 			c.Nodes[1].Status.Disks = []operator.Disk{{Name: "audit", Size: 1 << 30}}
-		}, "audit partition.*disks.md", "% full.*% full"},
+		}, "audit partition.*imagebuild help disk-alerts", "% full.*% full"},
 		"node ahead": {func(c *cluster) {
 			c.Nodes[1].Status.Time = time.Now().Add(tenDays)
 			c.Nodes[1].Status.Clock = &timekeeper.State{}

@@ -47,7 +47,7 @@ func (c *collector) checkNodes(ctx context.Context) {
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
 	hasOtherRemedy := faults.ExplainsOutage() || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
 	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !hasOtherRemedy {
-		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
+		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, see imagebuild help lost-quorum.")
 	}
 	c.reportFindings(faults)
 	if c.isMoving() {

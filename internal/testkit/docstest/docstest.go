@@ -15,28 +15,27 @@ import (
 
 // Page is one Markdown file.
 type Page struct {
-	Name string // from the root of the project: "docs/guides/lab-commands.md"
+	Name string // from the root of the project: "docs/start/lab.md#cause-failures"
 	Text string
 }
 
-// IsHelp reports whether the page is generated from the help of a program.
-func (p Page) IsHelp() bool {
-	return p.Name == "docs/reference/hostcheck.md" || p.Name == "docs/reference/imagebuild.md"
-}
-
-// Pages gives the pages that people read: README.md and everything below docs.
+// Pages gives the pages that people read: README.md, everything below docs, and the references beside the code.
 func Pages(t testing.TB, root string) []Page {
 	t.Helper()
-	names := []string{"README.md"}
-	err := filepath.WalkDir(filepath.Join(root, "docs"), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".md") {
-			name, _ := filepath.Rel(root, path)
-			names = append(names, name)
+	return Read(t, root, "README.md", "docs/*.md", "docs/*/*.md", ".web-docs/components/*/*/README.md",
+		"hardening/README.md", "hardening/KINDS.md", "modules/README.md", "systemd/README.md")
+}
+
+// Read returns the files below root that match the patterns. Each pattern must match.
+func Read(t testing.TB, root string, patterns ...string) []Page {
+	t.Helper()
+	var names []string
+	for _, pattern := range patterns {
+		matches, err := fs.Glob(os.DirFS(root), pattern)
+		if len(matches) == 0 {
+			t.Fatalf("no file matches %s (%v)", pattern, err)
 		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
+		names = append(names, matches...)
 	}
 	var pages []Page
 	for _, name := range names {
@@ -122,9 +121,6 @@ var (
 // Calls gives the command lines of a program: in code, wherever the shell would run it, and in the text between backquotes.
 func (p Page) Calls(t testing.TB, program string) []Call {
 	t.Helper()
-	if p.IsHelp() {
-		return nil // made from the commands themselves
-	}
 	var calls []Call
 	take := func(line string) {
 		if !strings.Contains(line, program+" ") {

@@ -24,17 +24,23 @@ var region = regexp.MustCompile(`(?m)^<!-- generated: (.+) -->\n((?s:.*?))^<!-- 
 // Check compares the regions with docs/reference/PAGE.md. With update, it writes them into the page instead.
 func (r Regions) Check(t testing.TB, page string, update bool) {
 	t.Helper()
-	file := filepath.Join(tooltest.Root(t), "docs/reference", page+".md")
+	r.CheckFile(t, "docs/reference/"+page+".md", update)
+}
+
+// CheckFile is [Regions.Check] for a page with a path from the project's root.
+func (r Regions) CheckFile(t testing.TB, page string, update bool) {
+	t.Helper()
+	file := filepath.Join(tooltest.Root(t), page)
 	text := string(must.Get(os.ReadFile(file)))
 	want, err := r.fill(text)
 	switch {
 	case err != nil:
-		t.Errorf("docs/reference/%s.md: %v", page, err)
+		t.Errorf("%s: %v", page, err)
 	case want == text:
 	case update:
 		must.NoError(t, os.WriteFile(file, []byte(want), 0o644))
 	default:
-		t.Errorf("a table of docs/reference/%s.md differs from its source: run make generate", page)
+		t.Errorf("a table of %s differs from its source: run make generate", page)
 	}
 }
 

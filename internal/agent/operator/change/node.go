@@ -2,7 +2,7 @@
 // hostcheck-operator-control@.service, which controls other units but cannot read the server's data or keys.
 //
 // Each operation is ordered so that a power cut leaves a node that starts, or that can be asked again. Before the Raft
-// data is touched, a mark closes the gate. docs/concepts/operator-api.md describes the operations.
+// data is touched, a mark closes the gate. docs/concepts/security-model.md#the-operators-api describes the operations.
 package change
 
 import (

@@ -109,7 +109,7 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 	switch own := j.LocalState(ctx); {
 	case own.LostByStop && !p.RiskQuorum:
 		return nil, operator.Errorf(operator.Refused,
-			"when the other members have a leader, run imagebuild node reset for it instead: docs/guides/members.md#a-member-reports-that-it-was-removed",
+			"when the other members have a leader, run imagebuild node reset for it instead: see imagebuild help known-issues",
 			"%s", messages.LostByStopReason)
 	case own.LostByStop:
 		o.call.Progress("%s", messages.LostByStopReason)

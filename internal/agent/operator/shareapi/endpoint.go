@@ -88,7 +88,7 @@ func explain(err error) error {
 	case vault.StatusCode(err) == http.StatusForbidden:
 		return hints.With(errors.New("the server requires a login with the policy strongroom-break-glass for this"),
 			"pass a break-glass certificate or a token, as in imagebuild rekey start --login FILE or --with-token: "+
-				"docs/guides/key-holders.md#who-needs-a-login")
+				"see imagebuild help root-token")
 	}
 	return fmt.Errorf("the server refuses: %s", vault.Reason(err))
 }

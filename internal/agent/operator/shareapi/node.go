@@ -1,7 +1,7 @@
 // Package shareapi executes the operations of key holders: it hands out encrypted shares, passes shares on to the local
 // server, and conducts a rekey or the generation of a root token. It runs in hostcheck-operator-control@.service.
 //
-// A share is in the clear only in the memory of the process that serves its request. docs/guides/key-holders.md describes the
+// A share is in the clear only in the memory of the process that serves its request. docs/operate/key-holders.md describes the
 // procedures.
 package shareapi
 

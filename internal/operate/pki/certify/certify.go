@@ -71,7 +71,7 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	}
 	if end := s.Root.Certificate.NotAfter; time.Until(end) < caMargin {
 		p.Warnings = append(p.Warnings, "The root CA expires on "+end.Format(time.DateOnly)+
-			", and all certificates with it: docs/guides/certificates.md#change-the-root-ca")
+			", and all certificates with it: see imagebuild help change-root-ca")
 	}
 
 	if selection.Statuses == nil {

@@ -134,7 +134,7 @@ func (d *document) disk(disks []redfish.Disk) error {
 	if len(disks) == 0 || selector(disks[0], disks) == "" {
 		d.comment(`disk = "" is missing.`)
 		return hints.With(errors.New("the BMC lists no disk, or does not tell the smallest ones apart"),
-			"add disk, as docs/guides/netboot.md describes; some BMCs know the disks only while the machine is on")
+			"add disk (see imagebuild help choose-disk); some BMCs know the disks only while the machine is on")
 	}
 	d.set("disk", selector(disks[0], disks))
 	return nil

@@ -141,7 +141,7 @@ func (c *checker) locally(r *preflight.Report, check func(*preflight.Report)) {
 
 func (c *checker) checkComputer(r *preflight.Report, machines []*machine) {
 	if err := c.site.NodesErr; err != nil {
-		r.Fail("context", err, "add a context, as docs/guides/rack-commands.md shows")
+		r.Fail("context", err, "add a context (see imagebuild help rack-commands)")
 	}
 	if err := c.site.ImageErr; err != nil {
 		r.Fail("image and node.hcl", err, bakeHint)

@@ -156,7 +156,7 @@ func (c *checker) checkSecureBoot(ctx context.Context, r *preflight.Report, m *m
 		r.Pass(check, "it is off, so the firmware starts any installer")
 		return
 	case !signed:
-		r.Fail(check, errors.New("it is on, and there is no signed image"), "sign the image, as docs/guides/secure-boot.md describes")
+		r.Fail(check, errors.New("it is on, and there is no signed image"), "sign the image (see imagebuild help secure-boot-keys)")
 		return
 	}
 	switch admission, err := bmc.Admits(ctx, c.certificate); {

@@ -179,7 +179,7 @@ func (m *machine) checkUnseenEnrolment() error {
 	runs := func(other *machine) bool { return other.node != nil && (m.off() || len(other.node.MACs) > 0) }
 	if other := m.possibleOwner(runs); other != nil {
 		return hints.With(fmt.Errorf(reason+"nothing shows that it is not the machine of %s", other.Name),
-			"start "+other.Name+" first, or enrol the certificate in the firmware's menu, as docs/guides/secure-boot.md describes")
+			"start "+other.Name+" first, or enrol the certificate in the firmware's menu (see imagebuild help enrol-keys)")
 	}
 	return nil
 }

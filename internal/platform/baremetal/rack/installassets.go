@@ -34,7 +34,7 @@ type installAssets struct {
 }
 
 const bakeHint = `bake it with the format netboot, install_disk = "` + install.RackDisk + `", install_url and the ` +
-	"parameter seed_keys, as docs/guides/rack-commands.md shows"
+	"parameter seed_keys (see imagebuild help rack-commands)"
 
 // prepare returns the assets with the seeds of these machines. Without machines it returns nil, so that a rack which is
 // installed needs neither the seed key nor the credentials.

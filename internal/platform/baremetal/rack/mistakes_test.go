@@ -276,7 +276,7 @@ var mistakes = map[string]func(*play){
 		p.switchOff(b)
 		a.disk, b.disk = b.disk, a.disk
 		p.movedDisks = true
-		p.earlierInstaller = false // It cannot tell whose disk it has found, which is a limit in docs/guides/rack-commands.md.
+		p.earlierInstaller = false // It cannot tell whose disk it has found, which is a limit in docs/standalone/metal.md#install-a-rack.
 		for _, h := range []*host{a, b} {
 			if h.disk.nodeID != "" && p.oneIn(2) {
 				h.cut, h.runs = func() {}, "node"
@@ -361,7 +361,7 @@ func (p *play) someDelay() time.Duration {
 	return time.Duration(p.IntN([]int{20, 400}[p.IntN(2)]))*time.Second + time.Millisecond
 }
 
-// allowBlindCuts excuses the power cuts that docs/guides/rack-commands.md lists as limits: neither a record nor the node says which
+// allowBlindCuts excuses the power cuts that docs/standalone/metal.md#install-a-rack lists as limits: neither a record nor the node says which
 // hardware a node runs on. Each command may cut one such node, which must run again in the end.
 func (p *play) allowBlindCuts() {
 	unreachable := p.desk.failure == os.ErrDeadlineExceeded
@@ -421,7 +421,7 @@ func (p *play) run() (succeeded bool) {
 		for _, id := range before {
 			decommissioned := slices.Contains(p.targets, p.names[id])
 			unfinishable := p.mistake == "mistyped disk" || p.mistake == "mistyped mac"
-			removedFirst := len(before) == 2 // a limit in docs/guides/rack-commands.md
+			removedFirst := len(before) == 2 // a limit in docs/standalone/metal.md#install-a-rack
 			mustStay := !decommissioned || unfinishable && !removedFirst
 			stays := p.alive(id) && p.raft.Server(id) != nil
 			if mustStay && !stays {
@@ -575,7 +575,7 @@ func (p *play) checkSuccess(d *desk, verb, meant string, disks []*platter, forme
 			p.harm(harmSuccess, "%s has no new node", meant)
 		}
 	case "erase":
-		// A limit in docs/guides/rack-commands.md: an empty disk cannot say whether it is the machine's own.
+		// A limit in docs/standalone/metal.md#install-a-rack: an empty disk cannot say whether it is the machine's own.
 		warned := slices.ContainsFunc(p.story, func(line string) bool { return strings.Contains(line, "still has its secrets") })
 		excused := warned && (p.movedDisks || p.lostState && strings.Contains(p.mistake, "hardware"))
 		if !excused && slices.ContainsFunc(disks, func(disk *platter) bool { return disk.secrets }) {

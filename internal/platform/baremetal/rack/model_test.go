@@ -65,7 +65,7 @@ type world struct {
 	// says that not even the cluster's state can warn of that.
 	blindCuts   int
 	blindQuorum bool
-	movedDisks  bool // a limit in docs/guides/rack-commands.md: firmware that enforces Secure Boot changes before a moved disk is seen
+	movedDisks  bool // a limit in docs/standalone/metal.md#install-a-rack: firmware that enforces Secure Boot changes before a moved disk is seen
 }
 
 type host struct {

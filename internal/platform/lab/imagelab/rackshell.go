@@ -89,7 +89,7 @@ func (s *RackShell) fitImage(ctx context.Context) error {
 	}
 	if err != nil {
 		return hints.With(fmt.Errorf("the image %s was not baked for the lab's rack: %w", s.Site.Image, err),
-			fmt.Sprintf("bake it with install_disk = %q and install_url = %q, as docs/guides/bmc.md shows", install.RackDisk,
+			fmt.Sprintf("bake it with install_disk = %q and install_url = %q (see imagebuild help rack-commands)", install.RackDisk,
 				RackInstallURL))
 	}
 	s.Hardware.Architecture, s.Hardware.TPM = manifest.Architecture, manifest.Architecture != image.ARM64
