@@ -31,7 +31,7 @@ var layoutVariables = map[string]map[string]string{
 	},
 	distribution.Installed: {
 		"layout.rebuild": "harden the machine again and create a new image of it",
-		"layout.boot":    "add the kernel arguments in /usr/lib/strongroom/cmdline.d to the boot loader's configuration (see imagebuild help overlay) and reboot",
+		"layout.boot":    "add the kernel arguments in /usr/lib/strongroom/cmdline.d to the boot loader's configuration (see imagebuild help host-overlay) and reboot",
 	},
 }
 
