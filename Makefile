@@ -237,7 +237,7 @@ bench: bench-pattern deps plugin ## measure nodes under load, checks, a bake, sn
 ##@ Maintenance
 
 .PHONY: generate
-generate: ## make the generated files again: HCL specs, builder reference, CONTROLS.md
+generate: ## make the generated files again: HCL specs, .web-docs, CONTROLS.md, the tables of the manual
 	@tools/generate
 
 .PHONY: picture

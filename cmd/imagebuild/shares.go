@@ -25,7 +25,7 @@ func newSharesCommand() *cobra.Command {
 		Use:   "shares",
 		Short: "Fetch your key share or token from the nodes",
 		Long: `A node keeps each new key share, the provisioner's token and a generated root token, encrypted to its owner, until the
-owner has fetched it. The commands require the role holder. See docs/guides/key-holders.md.`,
+owner has fetched it. The commands require the role holder. See "imagebuild help unsealing".`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -50,7 +50,7 @@ func newSharesFetchCommand() *cobra.Command {
 		Long: `fetch saves each secret that your key decrypts, still encrypted. It then shows the node that you can decrypt it, and the
 node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.
 
-With DIR, the nodes store your encrypted shares for the directory. Nodes of earlier releases cannot, so the command then
+With DIR, the nodes store your encrypted shares for the directory. Nodes before 0.5.0 cannot, so the command then
 writes them into the directory, which you commit.`,
 		Example: `  imagebuild shares fetch
   imagebuild shares fetch --identity key.txt`,
@@ -220,7 +220,7 @@ The commands unseal, rekey and generate-root decrypt your share by themselves, s
 				return err
 			}
 			if expires, err := time.Parse(time.RFC3339, e.Expires); err == nil && time.Now().After(expires) {
-				h.Say(fmt.Sprintf("%s has expired at %s: docs/guides/roles.md", e, e.Expires))
+				h.Say(fmt.Sprintf("%s has expired at %s: see imagebuild help login-roles", e, e.Expires))
 			}
 			_, err = fmt.Fprintln(c.OutOrStdout(), page.Printable(string(secret)))
 			return err

@@ -1,4 +1,4 @@
-# The variables that the modules of all clouds have. ../node-config validates them, and docs/reference/modules.md describes them.
+# The variables that the modules of all clouds have. ../node-config validates them, and modules/README.md describes them.
 
 variable "name" {
   description = "The name of the cluster."
@@ -71,7 +71,7 @@ variable "operator_revoked" {
 }
 
 variable "hide_uninitialised" {
-  description = "Whether a node refuses clients until it is initialised. By default it does, unless an earlier release created the cluster."
+  description = "Whether a node refuses clients until it is initialised. By default it does, unless a release before 0.4.0 created the cluster."
   type        = bool
   default     = null
 }
