@@ -17,7 +17,7 @@ func TestTheCollectorIsSizedForTheMachine(t *testing.T) {
 		locked bool
 		want   string
 	}{
-		{8 << 30, false, "GOGC=400\nGOMEMLIMIT=6144MiB\n"},
+		{8 << 30, false, "GOGC=400\nGOMEMLIMIT=4505MiB\n"},
 		{8 << 30, true, ""},
 		{0, false, ""},
 	} {

@@ -11,17 +11,19 @@ const EnvironmentFile = "/run/hostcheck/collector.env"
 
 const (
 	growthPercent = 400
-	// The reserve is for the kernel, the agent, plugins, and the cached pages of the server's database.
-	reserveShare = 4 // one in so many bytes
-	leastReserve = 512 << 20
+	// limitPercent leaves the other memory to the system and to the cache of the server's database. A server with a higher
+	// limit reads more from its disk than an untuned one. With this limit, the heap falls below Go's default size only when
+	// the live data exceeds a quarter of the memory, which is about where the node warns of too many leases.
+	limitPercent = 55
+	leastMemory  = 1 << 30
 )
 
 // Variables returns the server's environment for a machine with so many bytes of memory, each variable as NAME=VALUE.
 // It is empty if the machine has no memory to spare.
 func Variables(memory uint64) []string {
-	if memory < 2*leastReserve {
+	if memory < leastMemory {
 		return nil
 	}
-	limit := memory - max(memory/reserveShare, leastReserve)
+	limit := memory * limitPercent / 100
 	return []string{fmt.Sprintf("GOGC=%d", growthPercent), fmt.Sprintf("GOMEMLIMIT=%dMiB", limit>>20)}
 }
