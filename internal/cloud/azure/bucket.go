@@ -40,7 +40,7 @@ func storeError(err error) error {
 		return objectstore.ErrNotFound
 	case bloberror.HasCode(err, bloberror.BlobAlreadyExists, bloberror.ConditionNotMet):
 		return fmt.Errorf("%w: %w", objectstore.ErrExists, described)
-	case bloberror.HasCode(err, bloberror.BlobImmutableDueToPolicy):
+	case bloberror.HasCode(err, bloberror.BlobImmutableDueToPolicy, "BlobImmutableDueToLegalHold"):
 		return fmt.Errorf("%w: %w", objectstore.ErrRetained, described)
 	}
 	return described

@@ -42,6 +42,12 @@ func newShelf(s Sink, clusterName, clusterID string) *sinkIndex {
 	return &sinkIndex{s, clusterName, clusterID, map[string]Manifest{}}
 }
 
+// Orphans returns the manifests and the results of restore tests that a cluster has left without their archives.
+func Orphans(ctx context.Context, s Sink, clusterName, clusterID string) ([]string, error) {
+	v, err := newShelf(s, clusterName, clusterID).survey(ctx, time.Now)
+	return v.orphans, err
+}
+
 // errUnread marks a manifest that the sink did not return, as opposed to an invalid one.
 var errUnread = errors.New("cannot fetch the manifest")
 

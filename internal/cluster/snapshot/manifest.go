@@ -149,22 +149,6 @@ func (m Manifest) encode() ([]byte, error) {
 	return manifestFormat.Encode(manifestFields(m), []byte(m.unknown))
 }
 
-// Orphans returns the manifests and the records of rehearsals of a cluster's archives that are gone.
-func Orphans(cluster string, objects []Object) []string {
-	there := map[string]bool{}
-	for _, o := range objects {
-		there[o.Name] = true
-	}
-	var orphans []string
-	for _, o := range objects {
-		archive := strings.TrimSuffix(strings.TrimSuffix(o.Name, rehearsalSuffix), manifestSuffix)
-		if IsNamedAfter(cluster, archive) && !there[archive] {
-			orphans = append(orphans, o.Name)
-		}
-	}
-	return orphans
-}
-
 // IsNamedAfter reports whether an archive carries a cluster's name.
 func IsNamedAfter(cluster, archive string) bool {
 	_, named := takenAt(cluster, archive)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
@@ -50,6 +51,10 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 
 // deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.
 func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (isEmptied bool, _ error) {
+	objects, err := place.List(ctx)
+	if err != nil {
+		return false, err
+	}
 	listing := snapshot.List(ctx, place)
 	if listing.Error != "" {
 		return false, errors.New(listing.Error)
@@ -65,23 +70,26 @@ func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (is
 			isEmptied = false
 			continue
 		}
-		err := place.Remove(ctx, a.Name)
+		err := deleteArchive(ctx, place, a.Name, objects)
 		if isRefused(err) {
 			isEmptied = false
 		} else if err != nil {
 			return false, err
 		}
 	}
-	return isEmptied, deleteOrphans(ctx, place, name)
+	if id == "" {
+		return isEmptied, nil
+	}
+	return isEmptied, deleteOrphans(ctx, place, name, id)
 }
 
-// deleteOrphans deletes the manifests after their archives, so that an archive which the store retains stays complete.
-func deleteOrphans(ctx context.Context, place objectstore.Store, cluster string) error {
-	objects, err := place.List(ctx)
+// deleteOrphans finishes the deletions that an earlier run has begun.
+func deleteOrphans(ctx context.Context, place objectstore.Store, name, id string) error {
+	orphans, err := snapshot.Orphans(ctx, place, name, id)
 	if err != nil {
 		return err
 	}
-	for _, orphan := range snapshot.Orphans(cluster, objects) {
+	for _, orphan := range orphans {
 		err := place.Remove(ctx, orphan)
 		if err != nil && !isRefused(err) {
 			return err
@@ -90,7 +98,23 @@ func deleteOrphans(ctx context.Context, place objectstore.Store, cluster string)
 	return nil
 }
 
-// isRefused reports whether a deletion will fail again. The nodes' key need not allow deletions.
+// isRefused reports whether a deletion would fail again. The nodes' key need not allow deletions.
 func isRefused(err error) bool {
 	return apierror.IsDenied(err) || errors.Is(err, objectstore.ErrRetained)
+}
+
+// deleteArchive begins with the archive itself, so that one which the store retains stays complete.
+func deleteArchive(ctx context.Context, place objectstore.Store, archive string, objects []objectstore.Object) error {
+	names := []string{archive}
+	for _, o := range objects {
+		if strings.HasPrefix(o.Name, archive+".") {
+			names = append(names, o.Name)
+		}
+	}
+	for _, name := range names {
+		if err := place.Remove(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -65,8 +65,9 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	if _, err := deleteIn(t.Context(), failingStore{store, http.StatusServiceUnavailable}, "prod", "own"); err == nil {
 		t.Error("an outage of the store counts as a refusal")
 	}
-	interrupted := filepath.Join(store.Directory, "prod.20260105T000000Z.00000000.snap.age.json")
-	must.NoError(t, os.WriteFile(interrupted, []byte("{}"), 0o600))
+	must.NoError(t, store.Remove(t.Context(), "prod.20260101T000000Z.00000000.snap.age")) // an interrupted run
 	expect(store, "own", false, "223344")
-	expect(store.File, "", true, "44")
+	must.NoError(t, store.Remove(t.Context(), "prod.20260103T000000Z.00000000.snap.age"))
+	expect(store, "own", false, "22344")
+	expect(store.File, "", true, "344")
 }

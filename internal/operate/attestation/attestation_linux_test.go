@@ -123,7 +123,7 @@ func TestLoaderOfAnEarlierImageIsAccepted(t *testing.T) {
 func TestForeignAuthorityIsRefusedAndNoted(t *testing.T) {
 	const name = "Microsoft Corporation UEFI CA 2011"
 	m := boot(t, attesttest.Firmware{OptionROM: name})
-	m.fails(Authority, name, "Option ROMs")
+	m.fails(Authority, name, "option-roms")
 
 	d := must.Get(attest.Parse(must.Get(m.Quote(t.Context(), make([]byte, 16), nil))))
 	r := must.Get(appraise.Verify(d, appraise.Expectation{Measurements: &m.policy.Images[0]}))

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Interval contains the true value of a ratio with a confidence of 95 %.
+// Interval contains the true value of a ratio with a confidence of about 95 %.
 type Interval struct{ Low, High float64 }
 
 const resamples = 1000
@@ -29,7 +29,7 @@ func Compare[R any](r Row, own, peer []R, figure func([]R) time.Duration) Row {
 		ratios[i] = float64(figure(drawn)) / float64(figure(drawnOfPeer))
 	}
 	slices.Sort(ratios)
-	const tail = resamples * 25 / 1000
+	const tail = resamples / 100 // less than 2.5 %, because a dozen rounds understate their own spread
 	r.Interval = &Interval{ratios[tail], ratios[resamples-1-tail]}
 	return r
 }

@@ -35,7 +35,7 @@ func (w *World) NewStockImage(server, config string) *Image {
 	i := &Image{root: bakedRoot(w.t), overlay: &overlay.Tree{}}
 	i.programs = []string{i.root.programLayer(w.t, server, product.Binary)}
 	for _, f := range i.root.overlay.Fragments() {
-		isMask := f.Target == "/dev/null" // Without them, units fail that a container cannot run.
+		isMask := f.Target == "/dev/null"                        // Without them, units fail that a container cannot run.
 		if f.Mode.IsDir() || isMask || f.Path == baseline.Path { // The engine reads the baseline.
 			must.NoError(w.t, i.overlay.Add("stock", f))
 		}

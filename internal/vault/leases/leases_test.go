@@ -57,6 +57,7 @@ func TestWarnsEarlyAndNamesTheMount(t *testing.T) {
 		"fast leak":           {small, []workload{{Source: leak, perMinute: 2000, from: day}}, Memory},
 		"beside a busy mount": {small, []workload{busy, {Source: leak, perMinute: 50}}, Memory},
 		"renewed for ever":    {small, []workload{{Source: Source{"leak/", time.Hour}, perMinute: 100, lifetime: unlimited}}, Memory},
+		"too many for a day":  {small, []workload{{Source: Source{"leak/", day}, perMinute: 400}}, Memory},
 		"small disk":          {smallDisk, []workload{{Source: leak, perMinute: 50}}, Disk},
 	} {
 		s := firstWarning(c.machine, c.loads)
@@ -77,6 +78,19 @@ func TestDoesNotWarnOfLeasesThatFit(t *testing.T) {
 	} {
 		if s := firstWarning(small, []workload{load}); s.Warning {
 			t.Errorf("%s: %+v", name, s)
+		}
+	}
+}
+
+// The server reports a TTL of eight hours as one of up to a day.
+func TestDoesNotWarnOfAWorkingDay(t *testing.T) {
+	const perMinute = 125
+	var h History
+	for now := time.Duration(0); now <= 8*time.Hour; now += 5 * time.Minute {
+		made := perMinute * now.Minutes()
+		h.Add(Sample{Time: epoch.Add(now), Count: 30_000 + int(made), Created: Counters{{"people/", day}: made}})
+		if s := h.Status(small); s.Warning {
+			t.Fatalf("after %s: %+v", now, s)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (h *History) Status(m Machine) Status {
 		if w == nil {
 			break
 		}
-		added, mount := w.forecast()
+		added, mount := w.forecast(s.Count >= s.Capacity/2)
 		if added > 0 && added >= room {
 			s.Warning = true
 			s.Mount = mount
@@ -88,15 +88,20 @@ func (m Machine) capacity(count int) (int, Resource) {
 
 // forecast returns how many leases will be added if the trend goes on, and the mount that adds the most. A source stops
 // adding leases after its TTL, when they expire as fast as it creates them.
-func (w window) forecast() (added float64, mount string) {
+//
+// TTLs of up to a day count only once the machine is half full. They are known roughly, and each working day looks like a trend.
+func (w window) forecast(isHalfFull bool) (added float64, mount string) {
 	horizon := lookAhead * min(w.length(), longestWindow)
 	rate := w.sustainedRate()
 	var explainedRate, expected float64
 	byMount := map[string]float64{}
 	for source := range w.sources() {
 		sourceRate := w.growth(source) / w.length().Seconds()
-		more := sourceRate * min(source.TTL, horizon).Seconds()
 		explainedRate += sourceRate
+		if source.TTL <= day && !isHalfFull {
+			continue
+		}
+		more := sourceRate * min(source.TTL, horizon).Seconds()
 		expected += more
 		byMount[source.Mount] += more
 	}
