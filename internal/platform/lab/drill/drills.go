@@ -82,7 +82,7 @@ var topics = map[string]string{
 	changedAddresses:    byHand, // The procedure for a directory is another one.
 	lostCluster:         "restore",
 	lostLogins:          "lost-logins",
-	newCA:               byHand,
+	newCA:               "new-ca",
 	expiredCertificates: "expired-certificates",
 	fullDisk:            "full-disk",
 	failedNode:          "node-down",

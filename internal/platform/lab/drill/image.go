@@ -84,7 +84,7 @@ func (s *imageCluster) checkSuitable() error {
 
 func (s *imageCluster) instructions(d Drill) (string, error) {
 	text := fmt.Sprintf("Follow %s in a new shell, after this command:\n\n    cd %s && . ./env\n\n", d.Procedure(), quote(s.dir))
-	if topics[d.Name] != byHand {
+	if d.Name != changedAddresses && d.Name != newCA { // Their topics are for such a cluster.
 		text += "This cluster has no directory. " + help(byHand) + " says what differs.\n"
 	}
 	text += fmt.Sprintf("The nodes are %s. You hold me.pem with me-key.pem, and the only key share, which is encrypted to me.pub.\n", list(s.site.Access().Hosts))
