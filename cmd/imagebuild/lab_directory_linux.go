@@ -100,7 +100,8 @@ func (l directoryLab) remove() error {
 	if linked != "" {
 		sayTo(l.command.ErrOrStderr())("warning: lab.state was a link, so the machines' data is still in " + linked + "; delete it there")
 	}
-	sayTo(l.command.OutOrStdout())("The machines are destroyed. Delete the directory, or start anew with: " + l.dir.Command("up"))
+	sayTo(l.command.OutOrStdout())("The machines are destroyed. Delete the directory, start an empty cluster with " + l.dir.Command("up") +
+		", or restore a backup with " + l.dir.Command("up", "--restore", l.dir.Path(clusterdir.BackupsDir)))
 	return nil
 }
 

@@ -41,6 +41,7 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 	}
 	if d.Options.DeleteBackups {
 		r.add(false, "Any backups in other copies of %s, which git does not share.", d.Dir.Path(backups.CopiesDir))
+		r.add(false, "Any backups that a rekey has saved on a key holder's workstation, in strongroom/backups below their configuration.")
 		usersStores, _ := backups.UsersStores(ctx, d.Run) // The deletion has reported it.
 		for _, store := range usersStores {
 			r.add(true, "Earlier versions of the deleted objects in %s, if it keeps versions.", store.Name())

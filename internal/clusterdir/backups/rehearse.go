@@ -142,7 +142,7 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 		shares, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
 		if err != nil {
 			reason, _ := hints.Split(err.Error())
-			warn(r, hints.With(errors.New(reason), r.Dir.Command("snapshot rehearse")+" says what to do"))
+			warn(r, hints.With(errors.New(reason), "a current key holder can test the restore: see imagebuild help restore-test"))
 		}
 		return shares, nil
 	}

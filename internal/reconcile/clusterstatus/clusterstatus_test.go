@@ -156,7 +156,7 @@ var situations = []struct {
 	{"not started", func(c *cluster) {
 		c.silence(0, 1, 2)
 		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))
-	}, Absent, 1, []string{"must start the cluster", "has not been baked"}},
+	}, Absent, 2, []string{"--restore", "must start the cluster", "has not been baked"}},
 	{"first up", func(c *cluster) {
 		c.silence(0, 1, 2)
 		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))

@@ -52,6 +52,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)
 	c.adviseAuditRestart(proofs.Evidence(proofs.Required).Enough())
 	c.checkRecovery(ctx, proofs)
+	c.offerRestore()
 	c.compare(ctx)
 	c.checkEarlierKeys(ctx)
 	c.scan(ctx, feeds)

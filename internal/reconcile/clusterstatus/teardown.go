@@ -27,3 +27,14 @@ func (c *collector) adviseAfterTeardown() {
 	}
 	c.ask("An admin can list what is left, and what it costs.", c.run.Dir.Command("destroy", "--dry-run"))
 }
+
+// offerRestore comes before the task to start the cluster, which would start an empty one.
+func (c *collector) offerRestore() {
+	newest := c.Recovery.Backup
+	if c.State != Absent || c.Starting || newest == nil {
+		return
+	}
+	task := clusterdir.Task{Text: "There is a backup of an earlier cluster. If its data is needed, an admin restores it instead of starting an empty one.",
+		Commands: backups.RestoreCommands(c.run.Dir, *newest)}
+	c.Tasks = slices.Insert(c.Tasks, 0, task)
+}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -82,8 +81,7 @@ func (c *directoryCluster) loseAll(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("take a backup: %w", err)
 	}
 	names := clusterdir.Names(c.view.Nodes)
-	story := fmt.Sprintf("All machines are off. Treat their disks as lost: imagebuild up --replace-machine %s erases them. The newest backup is in %s.",
-		strings.Join(names, ","), c.run.Dir.Path(backups.CopiesDir))
+	story := fmt.Sprintf("All machines are off. Treat their disks as lost. The newest backup is in %s.", c.run.Dir.Path(backups.CopiesDir))
 	return story, c.kill(ctx, names)
 }
 
