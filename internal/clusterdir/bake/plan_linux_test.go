@@ -340,7 +340,7 @@ func TestCloudImageMustContainTheSeal(t *testing.T) {
 	b.vendor.Files["/index.json"] = `[{"tag_name": "v2.6.2"}]`
 	must.NoError(t, check())
 	b.vendor.Files["/index.json"] = `[{"tag_name": "v2.7.1"}]`
-	wantText(t, check(), "OpenBao 2.7.1", "seals-of-openbao")
+	wantText(t, check(), "OpenBao 2.7.1", "help seal-plugins")
 	b.edit("openbao {", fmt.Sprintf("plugin {\nname = \"awskms\"\ntype = \"kms\"\nsource = %q\nsha256 = %q\n}\nopenbao {",
 		b.install("kms", program(t, "kms")), digest.Bytes(program(t, "kms"))))
 	must.NoError(t, check())

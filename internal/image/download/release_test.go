@@ -195,7 +195,10 @@ func TestRefusals(t *testing.T) {
 			r.Version = "1.21.9"
 		}, "404 Not Found"},
 		"time-out": {func(t *testing.T, m *maker, r *Request) {
-			m.handle(archive, func(w http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+			m.handle(archive, func(w http.ResponseWriter, r *http.Request) {
+				<-r.Context().Done()
+				panic(http.ErrAbortHandler) // A return would send an empty file, which the client may still read.
+			})
 			r.Timeout = 200 * time.Millisecond
 		}, "deadline exceeded"},
 	}

@@ -65,7 +65,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 			c.Nodes[2].Status.Server = sealed
 			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "unseal", Reason: "the server is sealed"}
 		}, "must unseal c", "the join is"},
-		"full disks": {func(c *cluster) { c.each(fill) }, "On a, b, c, the data partition is 100% full.*enlarge", "recover-quorum"},
+		"full disks": {func(c *cluster) { c.each(fill) }, "On a, b, c, the data partition is 100% full.*enlarge", "help lost-quorum"},
 		"full and sealed": {func(c *cluster) {
 			c.each(fill)
 			c.Nodes[0].Status.Server = sealed
@@ -91,11 +91,11 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 			c.silence(1)
 			c.Nodes[1].Err = operator.Errorf(operator.Unauthenticated, "get a new one", "is revoked")
 		}, "is revoked.*get a new one", "power|replace-machine"},
-		"dead machine": {func(c *cluster) { c.silence(2) }, "--replace-machine c", "recover-quorum"},
+		"dead machine": {func(c *cluster) { c.silence(2) }, "--replace-machine c", "help lost-quorum"},
 		"dead majority": {func(c *cluster) {
 			c.silence(1, 2)
 			c.Nodes[0].Status.Server = operator.ServerStatus{State: operator.ServerLeaderless}
-		}, "recover-quorum", "replace-machine"},
+		}, "help lost-quorum", "replace-machine"},
 	} {
 		c := healthyCluster(t)
 		test.change(c)

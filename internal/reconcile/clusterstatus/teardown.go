@@ -28,10 +28,11 @@ func (c *collector) adviseAfterTeardown() {
 	c.ask("An admin can list what is left, and what it costs.", c.run.Dir.Command("destroy", "--dry-run"))
 }
 
-// offerRestore comes before the task to start the cluster, which would start an empty one.
+// offerRestore comes before the task to start the cluster.
 func (c *collector) offerRestore() {
 	newest := c.Recovery.Backup
-	if c.State != Absent || c.Starting || newest == nil {
+	wouldStartEmpty := c.State == Absent && !c.Starting && !c.run.Provider.Cluster().Adopted
+	if !wouldStartEmpty || newest == nil {
 		return
 	}
 	task := clusterdir.Task{Text: "There is a backup of an earlier cluster. If its data is needed, an admin restores it instead of starting an empty one.",
