@@ -35,9 +35,11 @@ func (r Response) Describe(denied, missing string) error {
 	err := errors.New(text)
 	switch {
 	case hint != "":
-	case r.Denied, r.Status == http.StatusUnauthorized, r.Status == http.StatusForbidden:
+	case r.Denied, r.Status == http.StatusForbidden:
 		hint = denied
 		err = denial{err}
+	case r.Status == http.StatusUnauthorized: // The credentials may only have expired.
+		hint = denied
 	case r.Status == http.StatusNotFound:
 		hint = missing
 	}
