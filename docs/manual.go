@@ -68,7 +68,7 @@ func topicsOf(page, content string) []Topic {
 			section := &Topic{Title: plainTitle(m[2]), IsPage: m[1] == "#", page: page, level: len(m[1])}
 			open = append(slices.DeleteFunc(open, func(t *Topic) bool { return t.level >= section.level }), section)
 			for _, t := range open {
-				t.anchors = append(t.anchors, anchor(section.Title))
+				t.anchors = append(t.anchors, Anchor(m[2]))
 			}
 		}
 		if m := topicMark.FindStringSubmatch(line); m != nil && !inCode && len(open) > 0 {
@@ -92,8 +92,9 @@ func plainTitle(title string) string {
 	return strings.ReplaceAll(link.ReplaceAllString(title, "$1"), "`", "")
 }
 
-func anchor(title string) string {
-	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+// Anchor returns the fragment with which a link leads to a heading, whose title is in Markdown.
+func Anchor(title string) string {
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(plainTitle(title)), ""), " ", "-")
 }
 
 // topicAt returns the name of the smallest topic that contains a heading, or else of the page. It is empty for a file that

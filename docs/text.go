@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-const (
-	projectURL = "https://github.com/strongroom/strongroom/blob/main/"
-	width      = 80
-)
+// ProjectURL precedes the path of a file of the repository in a link.
+const ProjectURL = "https://github.com/strongroom/strongroom/blob/main/"
+
+const width = 80
 
 var (
 	link     = regexp.MustCompile(`!?\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^)\s]+)\)`)
@@ -148,7 +148,7 @@ func (t Topic) destination(target string) string {
 	if name := topicAt(page, anchor); name != "" {
 		return "imagebuild help " + name
 	}
-	return projectURL + path.Join("docs", page) + strings.TrimPrefix(target, file)
+	return ProjectURL + path.Join("docs", page) + strings.TrimPrefix(target, file)
 }
 
 // wrap breaks a text into lines. The first line begins with first, and the others with indent.

@@ -14,24 +14,20 @@ import (
 	"go.yaml.in/yaml/v3"
 	"mvdan.cc/sh/v3/syntax"
 
+	"github.com/strongroom/strongroom/docs"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
-
-const projectURL = "https://github.com/strongroom/strongroom/blob/main/"
 
 var (
 	links    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headings = regexp.MustCompile(`(?m)^#{1,6} (.+)$`)
-	dropped  = regexp.MustCompile("[^a-z0-9 _-]")
-	linked   = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
 )
 
 // anchors are what a page's headings can be linked as.
 func anchors(text string) map[string]bool {
 	all := map[string]bool{}
 	for _, m := range headings.FindAllStringSubmatch(text, -1) {
-		heading := linked.ReplaceAllString(m[1], "$1")
-		all[strings.ReplaceAll(dropped.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")] = true
+		all[docs.Anchor(m[1])] = true
 	}
 	return all
 }
@@ -47,7 +43,7 @@ func TestLinks(t *testing.T) {
 	index := map[string]bool{}
 	for _, p := range pages {
 		for _, m := range links.FindAllStringSubmatch(p.Text, -1) {
-			u, err := url.Parse(strings.Replace(m[1], projectURL, "/", 1))
+			u, err := url.Parse(strings.Replace(m[1], docs.ProjectURL, "/", 1))
 			if err != nil {
 				t.Errorf("%s: %s: %v", p.Name, m[1], err)
 				continue
