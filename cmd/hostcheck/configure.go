@@ -11,7 +11,6 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/base/commandline"
@@ -27,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/vault/collector"
 )
 
 func configureCommand() *cobra.Command {
@@ -124,7 +124,7 @@ func configureOptions() (configure.Options, error) {
 		Credentials: os.Getenv("CREDENTIALS_DIRECTORY"),
 		Server:      product,
 		Baked:       baked,
-		Memory:      memoryToTuneFor(b, product, log),
+		Memory:      func() uint64 { return memoryToTuneFor(b, product, log) },
 		Firewall:    configure.Nftables{},
 		Accept:      configure.AcceptAddresses,
 		Resolve:     addresstemplate.Resolver{Proc: "/proc"}.Resolve,
@@ -138,16 +138,16 @@ func configureOptions() (configure.Options, error) {
 
 // memoryToTuneFor returns the machine's memory, or 0 if a site control has sized the server's.
 func memoryToTuneFor(b *baseline.Baseline, product server.Product, log *slog.Logger) uint64 {
-	var machine unix.Sysinfo_t
-	isSized, err := b.SizesMemoryOf(product.Unit)
-	if err := errors.Join(err, unix.Sysinfo(&machine)); err != nil {
+	isSized, baselineErr := b.SizesMemoryOf(product.Unit)
+	memory, machineErr := collector.MachineMemory()
+	if err := errors.Join(baselineErr, machineErr); err != nil {
 		log.Warn("cannot tune the server's garbage collector", "error", err)
 		return 0
 	}
 	if isSized {
 		return 0
 	}
-	return machine.Totalram * uint64(machine.Unit)
+	return memory
 }
 
 func configureNode(ctx context.Context, o configure.Options) error {

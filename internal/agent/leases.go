@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/vault/collector"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
@@ -35,7 +39,8 @@ func (a *Agent) watchLeases(ctx context.Context) {
 	if a.Leases == nil {
 		return
 	}
-	w := leaseWatch{sample: a.Leases, machine: func() (leases.Machine, error) { return readMachine(a.Server.Data) }}
+	machine := func() (leases.Machine, error) { return readMachine(controlGroup(a.Server.Unit), a.Server.Data) }
+	w := leaseWatch{sample: a.Leases, machine: machine}
 	for range wait.Every(leasesInterval).Attempts(ctx) {
 		if err := w.look(ctx, time.Now()); err != nil {
 			a.Log.DebugContext(ctx, "cannot check the growth of leases", "error", err)
@@ -71,14 +76,26 @@ func (w *leaseWatch) look(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-func readMachine(dataDirectory string) (leases.Machine, error) {
-	var system unix.Sysinfo_t
-	if err := unix.Sysinfo(&system); err != nil {
-		return leases.Machine{}, fmt.Errorf("read the size of the memory: %w", err)
+func readMachine(serverGroup, dataDirectory string) (leases.Machine, error) {
+	memory, err := collector.MachineMemory()
+	if err != nil {
+		return leases.Machine{}, err
 	}
 	data, err := readFilesystem(dataDirectory)
 	if err != nil {
 		return leases.Machine{}, fmt.Errorf("read the free space of %s: %w", dataDirectory, err)
 	}
-	return leases.Machine{Memory: system.Totalram * uint64(system.Unit), DiskAvailable: data.Available}, nil
+	return leases.Machine{Memory: min(memory, memoryLimit(serverGroup)), DiskAvailable: data.Available}, nil
+}
+
+// memoryLimit returns the bytes from which the kernel throttles or kills the processes of a cgroup.
+func memoryLimit(group string) uint64 {
+	lowest := uint64(math.MaxUint64)
+	for _, name := range []string{"memory.high", "memory.max"} {
+		content, _ := os.ReadFile(filepath.Join(group, name)) // A missing file, like the word "max", sets no limit.
+		if limit, err := strconv.ParseUint(strings.TrimSpace(string(content)), 10, 64); err == nil {
+			lowest = min(lowest, limit)
+		}
+	}
+	return lowest
 }

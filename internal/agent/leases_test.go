@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/vault/collector"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 )
 
@@ -36,6 +39,26 @@ func TestLeaseWarningOutlastsErrorsButNotLeadership(t *testing.T) {
 		warns := w.status != nil && w.status.Warning
 		if warns != step.warns {
 			t.Errorf("step %d: %+v", i, w.status)
+		}
+	}
+}
+
+func TestLeasesHaveOnlyTheMemoryOfTheServersUnit(t *testing.T) {
+	whole := must.Get(collector.MachineMemory())
+	for _, c := range []struct {
+		max, high string
+		want      uint64
+	}{
+		{"max", "max", whole},
+		{"1048576", "max", 1 << 20},
+		{"2097152", "1048576", 1 << 20},
+		{"1125899906842624", "max", whole},
+	} {
+		group := t.TempDir()
+		must.NoError(t, os.WriteFile(filepath.Join(group, "memory.max"), []byte(c.max+"\n"), 0o644))
+		must.NoError(t, os.WriteFile(filepath.Join(group, "memory.high"), []byte(c.high+"\n"), 0o644))
+		if got := must.Get(readMachine(group, t.TempDir())).Memory; got != c.want {
+			t.Errorf("%+v: got %d", c, got)
 		}
 	}
 }
@@ -77,7 +100,7 @@ func TestLeasesOfRealServer(t *testing.T) {
 	if _, err := a.api.Leases(t.Context()); err != nil || requests() != before {
 		t.Errorf("a recent sample was not reused: %v", err)
 	}
-	if machine, err := readMachine(t.TempDir()); err != nil || machine.Memory == 0 {
+	if machine, err := readMachine(t.TempDir(), t.TempDir()); err != nil || machine.Memory == 0 {
 		t.Errorf("%+v: %v", machine, err)
 	}
 }

@@ -60,8 +60,11 @@ func writable(path string, mounts []host.Mount) bool {
 func MemoryEvents(units ...string) map[string]watch.Source {
 	out := map[string]watch.Source{}
 	for _, unit := range units {
-		out["/sys/fs/cgroup/system.slice/"+unit+"/memory.events"] = watch.Memory
-		out["/sys/fs/cgroup/system.slice/"+unit+"/memory.swap.events"] = watch.Memory
+		out[controlGroup(unit)+"/memory.events"] = watch.Memory
+		out[controlGroup(unit)+"/memory.swap.events"] = watch.Memory
 	}
 	return out
 }
+
+// controlGroup returns the directory of a service's cgroup.
+func controlGroup(unit string) string { return "/sys/fs/cgroup/system.slice/" + unit }

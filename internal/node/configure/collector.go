@@ -10,8 +10,8 @@ import (
 // writeCollector leaves a server alone that locks its memory, because its whole database then competes with its heap.
 func (o Options) writeCollector() error {
 	var lines strings.Builder
-	if !o.Baked.MemoryLock {
-		for _, variable := range collector.Variables(o.Memory) {
+	if o.Memory != nil && !o.Baked.MemoryLock {
+		for _, variable := range collector.Variables(o.Memory()) {
 			lines.WriteString(variable + "\n")
 		}
 	}

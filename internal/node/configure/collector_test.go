@@ -21,7 +21,7 @@ func TestTheCollectorIsSizedForTheMachine(t *testing.T) {
 		{8 << 30, true, ""},
 		{0, false, ""},
 	} {
-		o.Memory = c.memory
+		o.Memory = func() uint64 { return c.memory }
 		o.Baked.MemoryLock = c.locked
 		must.Get(configure.Run(t.Context(), o))
 		if got := read(t, o.Root, collector.EnvironmentFile); got != c.want {

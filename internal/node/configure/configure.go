@@ -33,7 +33,7 @@ type Options struct {
 	Network     fetch.Fetcher  // for node.hcl; its Allow is replaced by the firewall's
 	Server      server.Product // of the baseline's profile
 	Baked       render.Baked   // parameters of the image
-	Memory      uint64         // of the machine, in bytes; 0: the server's garbage collector is not tuned
+	Memory      func() uint64  // of the machine, in bytes; nil or 0: the server's garbage collector is not tuned
 	Firewall    Firewall
 	Interfaces  *Interfaces                       // nil: the host's network is not hostcheck's to set up
 	Accept      func([]netip.Prefix) error        // makes the kernel accept packets to virtual IP addresses

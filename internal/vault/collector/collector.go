@@ -13,7 +13,7 @@ const (
 	growthPercent = 400
 	// limitPercent leaves the other memory to the system and to the cache of the server's database. A server with a higher
 	// limit reads more from its disk than an untuned one. With this limit, the heap falls below Go's default size only when
-	// the live data exceeds a quarter of the memory, which is about where the node warns of too many leases.
+	// the live data exceeds a quarter of the memory, from where the node also warns of short-lived leases.
 	limitPercent = 55
 	leastMemory  = 1 << 30
 )
@@ -24,6 +24,8 @@ func Variables(memory uint64) []string {
 	if memory < leastMemory {
 		return nil
 	}
-	limit := memory * limitPercent / 100
-	return []string{fmt.Sprintf("GOGC=%d", growthPercent), fmt.Sprintf("GOMEMLIMIT=%dMiB", limit>>20)}
+	return []string{fmt.Sprintf("GOGC=%d", growthPercent), fmt.Sprintf("GOMEMLIMIT=%dMiB", Limit(memory)>>20)}
 }
+
+// Limit returns the bytes that the server's runtime tries to stay below, on a machine with so many bytes of memory.
+func Limit(memory uint64) uint64 { return memory * limitPercent / 100 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/vault/collector"
 )
 
 var (
@@ -155,4 +157,12 @@ func FuzzCounters(f *testing.F) {
 		f.Add(line)
 	}
 	f.Fuzz(func(_ *testing.T, line string) { Counters{}.Add(line) })
+}
+
+// A server whose live heap reaches the collector's limit collects without a pause.
+func TestTheCapacityFitsBelowTheCollectorsLimit(t *testing.T) {
+	capacity, _ := small.capacity(0)
+	if heap, limit := uint64(capacity)*heapPerLease, collector.Limit(small.Memory); heap >= limit {
+		t.Errorf("%d leases take %d bytes, and the limit is %d", capacity, heap, limit)
+	}
 }

@@ -33,7 +33,7 @@ const (
 
 // Machine is the room for leases, in bytes.
 type Machine struct {
-	Memory        uint64 // in total
+	Memory        uint64 // the most that the server may take
 	DiskAvailable uint64 // on the data partition
 }
 
