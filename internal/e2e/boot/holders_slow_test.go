@@ -3,6 +3,7 @@
 package boot
 
 import (
+	"crypto/tls"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -69,7 +70,12 @@ func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 	}
 
 	m := must.Get(h.Connect(ctx, keyshares.Rekey))
+	// From Vault 2.0 on, the start requires a break-glass login. The holders need none, because the agent has its own.
+	glass := must.Get(c.Authority().Issue("alice.glass.lab"))
+	logout := must.Get(m.Login(ctx, must.Get(tls.X509KeyPair(glass.Cert, glass.Key))))
 	must.NoError(t, m.Start(ctx, m.Present()))
+	logout()
+	m.Token = nil
 	must.NoError(t, m.Approve(ctx))
 	if m.Running.Stage != keyshares.Finished {
 		t.Fatalf("the rekey is at %+v", m.Running)
