@@ -85,7 +85,7 @@ func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	return r
 }
 
-// asRollout logs in to a node as docs/operate/upgrade.md describes.
+// asRollout logs in to a node with the role rollout, the only one that administrators may write.
 func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, error) {
 	ca, err := os.ReadFile(filepath.Join(site, "ca.pem"))
 	must.NoError(t, err)
