@@ -185,8 +185,8 @@ slow-area:
 	@tools/slow tools $(SLOW) >/dev/null
 
 .PHONY: test-slow
-# The suite bakes tests a later Packer than the one that is downloaded.
-test-slow: PREBUILT := $(if $(AREA)$(filter-out bakes,$(SUITE)),$(PREBUILT),$(filter-out packer,$(PREBUILT)))
+# The area packer, in the suite bakes, tests a later Packer than the one that is downloaded.
+test-slow: PREBUILT := $(if $(filter-out packer,$(AREA))$(filter-out bakes,$(SUITE)),$(PREBUILT),$(filter-out packer,$(PREBUILT)))
 test-slow: slow-area deps plugin ## the slow tests that have not passed on this commit (SUITE=boots or AREA=netboot for some, AGAIN=1 to repeat them)
 	@tools/deps slow
 	@tools/build $$(tools/slow tools $(SLOW))

@@ -95,7 +95,8 @@ func TestPackages(t *testing.T) {
 	says := output(t, nil, "mmdebstrap", "--quiet", "--variant=essential", "--format=null",
 		"--customize-hook=copy-in "+deb+" "+tree+" /root",
 		`--customize-hook=chroot "$1" sh -c 'dpkg -i /root/hostcheck*.deb && hostcheck --version && ls /usr/share/doc/hostcheck/copyright'`,
-		`--customize-hook=chroot "$1" sh -c 'hostcheck verify; echo bare exits with $?'`,
+		// The servers of other tests must not be seen.
+		`--customize-hook=unshare --pid --fork --mount-proc="$1/proc" chroot "$1" sh -c 'hostcheck verify; echo bare exits with $?'`,
 		`--customize-hook=chroot "$1" sh -c 'hostcheck verify --baseline /root/baseline.json; echo judged exits with $?'`,
 		`--customize-hook=chroot "$1" sh -c 'dpkg --purge hostcheck && ! test -e /usr/bin/hostcheck && echo gone'`,
 		"bookworm", "/dev/null")
@@ -110,14 +111,18 @@ func TestPackages(t *testing.T) {
 func TestInstall(t *testing.T) {
 	output(t, nil, "make", "build")
 	dir := t.TempDir()
-	output(t, []string{"DESTDIR=" + dir, "PREFIX=/opt/strongroom"}, "tools/install", "hostcheck", "imagebuild")
+	output(t, []string{"DESTDIR=" + dir, "PREFIX=/opt/strongroom", "VERSION=1.2.3"}, "tools/install", "hostcheck", "imagebuild")
 	for _, want := range []string{
 		"bin/hostcheck", "bin/imagebuild", "share/man/man1/hostcheck.1.gz", "share/man/man1/imagebuild-fleet.1.gz", "share/bash-completion/completions/imagebuild",
 		"share/zsh/site-functions/_hostcheck", "share/fish/vendor_completions.d/hostcheck.fish", "lib/tmpfiles.d/strongroom.conf", "lib/systemd/system/hostcheck.service",
+		"lib/systemd/system/hostcheck-operator.path",
 	} {
 		if info, err := os.Stat(filepath.Join(dir, "opt/strongroom", want)); err != nil || info.Size() == 0 {
 			t.Errorf("%s: %v", want, err)
 		}
+	}
+	if page := output(t, nil, "zcat", filepath.Join(dir, "opt/strongroom/share/man/man1/hostcheck.1.gz")); !strings.Contains(page, "Strongroom 1.2.3") {
+		t.Errorf("the manual page has another version:\n%.200s", page)
 	}
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

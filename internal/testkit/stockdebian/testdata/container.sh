@@ -29,6 +29,7 @@ mkdir -p "$tree/bin" "$tree/etc" "$tree/tmp" "$tree/vault/config" "$tree/vault/f
 cp /tmp/vault "$tree/bin/vault"
 install -D /lib64/ld-linux-x86-64.so.2 "$tree/lib64/ld-linux-x86-64.so.2" # Vault 2 needs the loader, but no library.
 install -m 755 /tmp/vault /usr/local/bin/vault # the client
+rm /tmp/vault
 if [ "$disable_mlock" = false ]; then setcap cap_ipc_lock=+ep "$tree/bin/vault"; fi
 echo 'vault:x:100:1000::/home/vault:/sbin/nologin' >"$tree/etc/passwd"
 echo 'vault:x:1000:' >"$tree/etc/group"
