@@ -41,6 +41,7 @@ func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
 	}
 	withMedium := qemu.Config{
 		CD: filepath.Join(dir, "disk.iso"), Extra: []*qemu.Disk{disk}, SecureBoot: enrolled(t, dir), UUID: qemu.NewUUID(),
+		SecondSerial: filepath.Join(t.TempDir(), "serial"),
 	}
 	installer := start(t, withMedium)
 	log := installer.ConsoleLog()
@@ -53,7 +54,11 @@ func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
 		t.Fatal("the machine has restarted without an installation")
 	}
 	if !regexp.MustCompile(`\] hostcheck\[\d+\]: hostcheck: writing the image`).Match(console) {
-		t.Error("the messages of the installer are not in the kernel's log, which the screen shows")
+		t.Error("the journal has not copied the messages of the installer to the main console")
+	}
+	// The installer writes to this port as it does to the screen.
+	if shown, err := os.ReadFile(withMedium.SecondSerial); err != nil || !strings.Contains(string(shown), "hostcheck: writing the image") {
+		t.Errorf("the second serial port does not show the messages of the installer: %v", err)
 	}
 	if strings.Contains(string(console), "systemd-networkd.service") {
 		t.Error("the installer has started the network")
