@@ -34,7 +34,8 @@ func driftScript() string {
 	for _, d := range drifts {
 		lines = append(lines, "sleep 13", fmt.Sprintf("echo %s $(date +%%s%%6N) >>%s/times", d.control, dir), d.command)
 	}
-	return strings.Join(append(lines, "sleep 13", "journalctl --flush",
+	// A slow agent may finish a verification, rest for an interval, and only then begin the one that finds the last change.
+	return strings.Join(append(lines, "sleep 45", "journalctl --flush",
 		"journalctl --output=json MESSAGE_ID="+telemetry.MessageControl+" >"+dir+"/journal", "sync", `echo "drift: done" >/dev/console`), "\n") + "\n"
 }
 
