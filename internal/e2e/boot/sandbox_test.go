@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
-// bars are the limits for the exposure level of `systemd-analyze security`; docs/concepts/security-model.md has the reason for each remaining point.
+// bars are the limits for the exposure level of `systemd-analyze security`; systemd/README.md has the reason for each remaining point.
 var bars = map[string]float64{
 	"vault.service": 1.5, "hostcheck.service": 2.8, "hostcheck-gate.service": 2.8, "hostcheck-configure.service": 2.8,
 }
