@@ -210,7 +210,7 @@ func TestAWSClusterSurvivesChangesUntilItIsTornDown(t *testing.T) {
 	a.set(append(changes, `iam_path = "/vault/"`)...)
 	a.expectRefusal("plan")
 
-	// The steps of "Without a directory" in docs/operate/machines.md#destroy-the-cluster, with what a cluster leaves behind.
+	// The steps of modules/README.md#tear-a-cluster-down, with what a cluster leaves behind.
 	a.backUp()
 	// The tags come last, because moto reports those of a launch template wrongly, and no later plan would be empty.
 	a.set(append(changes, `force_destroy = true`, `tags = { state = "retired" }`)...)

@@ -89,7 +89,7 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	set(changes, `restore = true`)
 	refused("node-2", "plan")
 
-	// The steps of "Restore" in the module's README, and of "Without a directory" in docs/operate/machines.md#destroy-the-cluster.
+	// The steps of "Restore" in the module's README, and of modules/README.md#tear-a-cluster-down.
 	project.size.Store(0)
 	guards := regexp.MustCompile(`.*guard\["node-.*`).FindAllString(w.Run("state", "list"), -1)
 	w.Run(append([]string{"state", "rm"}, guards...)...)
