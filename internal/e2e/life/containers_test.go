@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
+	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -52,7 +53,8 @@ func (c *containers) address(node int) string { return fmt.Sprint(world.Subnet, 
 // answers names no gateway, because a container cannot set up its network.
 func (c *containers) answers() string { return "--disk size:16MiB" }
 
-// adapt adds a lock, because Debian's archive cannot be reached.
+// adapt adds a lock, because Debian's archive cannot be reached. The template of a rack asks for the network firmware.
 func (c *containers) adapt(p *person) {
-	write(p.path("prod/"+bake.LockFile), baketest.Lock(servertest.Product().ID+"/metal").Bytes())
+	lock := baketest.Lock(servertest.Product().ID+"/metal", image.NetworkFirmware("debian/trixie")...)
+	write(p.path("prod/"+bake.LockFile), lock.Bytes())
 }
