@@ -137,8 +137,8 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !result.Sealed && f.overwrite == "" {
-		o.Print("restart this server before other nodes join, or they may refuse its Raft certificate")
+	if result.NeedsRestart {
+		o.Print("restart every server of this cluster now, or new nodes may refuse its Raft certificate, and a standby may be unable to take over")
 	}
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), struct {

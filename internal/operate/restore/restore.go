@@ -53,7 +53,11 @@ const DefaultPatience = 30 * time.Minute
 // Result describes a restored cluster.
 type Result struct {
 	// Sealed means that the server has taken the snapshot and waits for the unseal keys that belong to it.
-	Sealed    bool
+	Sealed bool
+	// NeedsRestart means that the data is another cluster's. Until they restart, all servers keep the replaced cluster's Raft
+	// certificate, and a standby that has received the snapshot late also keeps its keys, so that it can decrypt nothing.
+	NeedsRestart bool
+
 	ClusterID string // the id of the cluster that the archive was taken from; empty if the server is sealed and there is no manifest
 	Version   string // of the server
 	Unpacked  int64  // size of the snapshot in the server's temporary directory
@@ -119,6 +123,7 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 	if err := r.confirm(ctx, err); err != nil {
 		return Result{}, err
 	}
+	r.out.NeedsRestart = !r.out.Sealed && r.out.ClusterID != r.before
 	return r.out, nil
 }
 

@@ -141,11 +141,24 @@ func TestRealVaultBehindALoadBalancer(t *testing.T) {
 		}
 		return new(net.Dialer).DialContext(ctx, network, nodes[int(turn.Add(1)-1)%len(nodes)].host)
 	}
-	_, err = r.run(t.Context())
+	result, err := r.run(t.Context())
 	must.NoError(t, err)
-	everyNode(source.id)
 	if value, err := active.canary(source.root); value != "archived" {
 		t.Errorf("the canary is %q, %v", value, err)
+	}
+	if !result.NeedsRestart {
+		t.Fatal("the servers of another cluster are not to be restarted")
+	}
+	for _, s := range nodes {
+		s.stop()
+		s.launch()
+	}
+	everyNode(source.id)
+	for _, s := range nodes {
+		eventually.Succeeds(t, "the node reaches the active one", time.Minute, func() error {
+			_, err := s.canary(source.root)
+			return err
+		})
 	}
 }
 
