@@ -8,12 +8,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // TestBootARM64 bakes and boots an image for arm64 on either architecture: every must control passes, and the node shuts down cleanly.
 func TestBootARM64(t *testing.T) {
 	t.Parallel()
-	if err := bake(t.Context(), recipe{name: "arm64", architecture: image.ARM64}); err != nil {
+	// The server may have to be compiled, for which no other bake should wait.
+	program := must.Get(serverBinary(vaultProduct(t), image.ARM64))
+	if err := bake(t.Context(), recipe{name: "arm64", architecture: image.ARM64, serverProgram: program}); err != nil {
 		t.Fatal(err)
 	}
 	node := start(t, qemu.Config{Architecture: qemu.ARM64, Disk: newDisk(t, filepath.Join(workDir, "arm64", "disk.raw")), UUID: qemu.NewUUID()})
