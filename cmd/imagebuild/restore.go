@@ -103,7 +103,7 @@ func (f *restoreFlags) check(c *cobra.Command, args []string) error {
 	return errors.Join(wrong...)
 }
 
-const unsealNow = "restart the machine, and unseal it with the unseal keys of the archive's cluster (imagebuild unseal)"
+const unsealNow = "restart all machines of the cluster, and unseal them with the unseal keys of the archive's cluster (imagebuild unseal)"
 
 func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 	archive, err := archiveOf(c, args)
@@ -138,7 +138,7 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if result.NeedsRestart {
-		o.Print("restart every server of this cluster now, or new nodes may refuse its Raft certificate, and a standby may be unable to take over")
+		o.Print("restart all servers of this cluster together, or new nodes may not join and standbys may not take over: see imagebuild help restore-by-hand")
 	}
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), struct {

@@ -87,7 +87,8 @@ func (r *run) content(ctx context.Context) (snapshot.Content, error) {
 func (r *run) checkUnused(ctx context.Context) error {
 	overwrite := "to replace all its data with the archive, run imagebuild snapshot restore --replace-cluster " + r.before +
 		" with a root token of that cluster"
-	const earlier = "if an earlier run was restoring this archive, it has succeeded, and its token is void; "
+	const earlier = "if an earlier run was restoring this archive, it has succeeded, its token is void, " +
+		"and the servers of a new cluster must restart (imagebuild help restore-by-hand); "
 	switch {
 	case r.Overwrite == r.before && r.Overwrite != "":
 		return nil

@@ -55,7 +55,8 @@ type Result struct {
 	// Sealed means that the server has taken the snapshot and waits for the unseal keys that belong to it.
 	Sealed bool
 	// NeedsRestart means that the data is another cluster's. Until they restart, all servers keep the replaced cluster's Raft
-	// certificate, and a standby that has received the snapshot late also keeps its keys, so that it can decrypt nothing.
+	// certificate, and a standby that has received the snapshot late also keeps that cluster's keys, and can decrypt nothing.
+	// With the seal shamir it is false, because that restart comes before the unsealing.
 	NeedsRestart bool
 
 	ClusterID string // the id of the cluster that the archive was taken from; empty if the server is sealed and there is no manifest
@@ -123,7 +124,7 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 	if err := r.confirm(ctx, err); err != nil {
 		return Result{}, err
 	}
-	r.out.NeedsRestart = !r.out.Sealed && r.out.ClusterID != r.before
+	r.out.NeedsRestart = r.seal != shamir && r.out.ClusterID != r.before
 	return r.out, nil
 }
 

@@ -147,7 +147,7 @@ func TestRealVaultBehindALoadBalancer(t *testing.T) {
 		t.Errorf("the canary is %q, %v", value, err)
 	}
 	if !result.NeedsRestart {
-		t.Fatal("the servers of another cluster are not to be restarted")
+		t.Fatal("the result asks for no restart")
 	}
 	for _, s := range nodes {
 		s.stop()
