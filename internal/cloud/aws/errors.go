@@ -28,7 +28,7 @@ func describe(err error, denied, missing string) error {
 		r.Code, r.Denied = api.ErrorCode(), strings.HasPrefix(api.ErrorCode(), "AccessDenied")
 	}
 	switch r.Code {
-	case "AuthFailure", "InvalidClientTokenId", "InvalidSignatureException", "RequestExpired":
+	case "AuthFailure", "InvalidClientTokenId", "InvalidSignatureException", "RequestExpired", "RequestTimeTooSkewed":
 		r.Hint = "check this node's clock and the region"
 	case "SignatureDoesNotMatch":
 		r.Hint = "check the secret key, the region and this machine's clock"
