@@ -165,7 +165,7 @@ func (h *oldHost) withFiles(t *testing.T, to *hosttest.Host) *hosttest.Host {
 	units, err := fs.Glob(systemd.Files, "usr/lib/systemd/system/hostcheck*")
 	must.NoError(t, err)
 	for _, name := range append(units, "usr/lib/tmpfiles.d/strongroom.conf") {
-		if slices.Contains([]string{".service", ".socket", ".timer", ".conf"}, filepath.Ext(name)) {
+		if slices.Contains([]string{".path", ".service", ".socket", ".timer", ".conf"}, filepath.Ext(name)) {
 			content, err := fs.ReadFile(systemd.Files, name)
 			must.NoError(t, err)
 			to.File("/"+name, string(content))
