@@ -13,7 +13,7 @@ const (
 	growthPercent = 400
 	// limitPercent leaves the other memory to the system and to the cache of the server's database. A server with a higher
 	// limit reads more from its disk than an untuned one. With this limit, the heap falls below Go's default size only when
-	// the live data exceeds a quarter of the memory, from where the node also warns of short-lived leases.
+	// the live data exceeds a quarter of the memory.
 	limitPercent = 55
 	leastMemory  = 1 << 30
 )
