@@ -114,7 +114,7 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		r.Overwrite = target.id
 		result, err := r.run(t.Context())
 		must.NoError(t, err)
-		if value, err := target.canary(source.root); value != "archived" || result.ClusterID != source.id || !result.NeedsRestart || !r.keyFits || !broken.Load() {
+		if value, err := target.canary(source.root); value != "archived" || result.ClusterID != source.id || result.Sealed || !result.NeedsRestart || !r.keyFits || !broken.Load() {
 			t.Fatalf("the canary is %q, %v; %+v", value, err, result)
 		}
 	})
