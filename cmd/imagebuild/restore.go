@@ -138,7 +138,7 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if result.NeedsRestart {
-		o.Print("restart all servers of this cluster together, or new nodes may not join and standbys may not take over: see imagebuild help restore-by-hand")
+		o.Print("restart all servers of this cluster together; until then, a new node can fail to join, and a standby to take over: see imagebuild help restore-by-hand")
 	}
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), struct {
