@@ -161,8 +161,8 @@ PROOF     = STRONGROOM_TEST_SERVER='$(SERVER)' STRONGROOM_PACKER='$(PACKER)' VAU
 RESULTS  := .build/test.json
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
 REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport tools/allowed-skips
-# lint has run go vet already.
-QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 70m
+# lint has run go vet already. A package that hangs prints its stacks well before CI is stopped, at 90 minutes.
+QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 45m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.

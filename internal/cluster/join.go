@@ -153,5 +153,5 @@ func lock(path string) (unlock func(), err error) {
 		f.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return func() { f.Close() }, nil
+	return func() { filelock.Release(f) }, nil
 }

@@ -27,7 +27,7 @@ func (d Directory) Lock() (unlock func(), err error) {
 	// IsLocked may have the lock for a moment.
 	for range wait.Every(20 * time.Millisecond).For(200 * time.Millisecond).Attempts(context.Background()) {
 		if err := filelock.Try(file); !errors.Is(err, syscall.EWOULDBLOCK) {
-			return func() { file.Close() }, nil
+			return func() { filelock.Release(file) }, nil
 		}
 	}
 	file.Close()
@@ -40,6 +40,6 @@ func (d Directory) IsLocked() bool {
 	if err != nil {
 		return false
 	}
-	defer file.Close()
+	defer filelock.Release(file)
 	return errors.Is(filelock.Try(file), syscall.EWOULDBLOCK)
 }

@@ -228,9 +228,9 @@ func (s *staging) abandon() error {
 	if _, err := os.Lstat(s.dir); s.lock == nil || err != nil {
 		return s.close()
 	}
-	err := s.lock.Close()
+	filelock.Release(s.lock)
 	s.lock = nil
-	return err
+	return nil
 }
 
 // firstMissing returns the topmost directory of a path that does not exist, "" for none.

@@ -9,3 +9,6 @@ import (
 
 // Try fails: only bakes and nodes lock files, and both need Linux.
 func Try(*os.File) error { return errors.ErrUnsupported }
+
+// Release closes a file.
+func Release(f *os.File) { f.Close() }

@@ -31,7 +31,7 @@ func Lock(path string) (unlock func()) {
 		}
 	}
 	return func() {
-		folder.Close()
+		filelock.Release(folder)
 		updating.Unlock()
 	}
 }

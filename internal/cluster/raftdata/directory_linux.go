@@ -135,7 +135,7 @@ func (d Directory) whileStopped(change func() error) error {
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer filelock.Release(f)
 	if err := filelock.Try(f); err != nil {
 		return hints.With(fmt.Errorf("the server is still running: cannot lock %s: %w", f.Name(), err), "try again")
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
@@ -114,7 +115,7 @@ func (w *RecoveryWatch) closeGate(record leftout.Record) (isLeftOut bool, _ erro
 	if err != nil {
 		return false, err
 	}
-	defer lock.Close()
+	defer filelock.Release(lock)
 	j, err := n.Joiner()
 	if err != nil {
 		return false, err

@@ -120,7 +120,7 @@ func exclusive[P any](n *Node, run func(*operation, context.Context, P) (string,
 		if err != nil {
 			return messages.Outcome{}, err
 		}
-		defer lock.Close()
+		defer filelock.Release(lock)
 		summary, err := run(&operation{n, call}, ctx, parameters)
 		if err != nil {
 			return messages.Outcome{}, err
@@ -133,7 +133,7 @@ func exclusive[P any](n *Node, run func(*operation, context.Context, P) (string,
 	}
 }
 
-// lock keeps other operations from changing the node until the file is closed.
+// lock keeps other operations from changing the node until the file is given to [filelock.Release].
 func (n *Node) lock() (*os.File, error) {
 	lock, err := os.OpenFile(n.path(lockPath), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -144,7 +144,7 @@ func (n *Node) lock() (*os.File, error) {
 		return nil, n.busy()
 	}
 	if err := lock.Truncate(0); err != nil { // The notes are about the previous holder.
-		lock.Close()
+		filelock.Release(lock)
 		return nil, err
 	}
 	return lock, nil

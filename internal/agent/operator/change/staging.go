@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
@@ -98,7 +99,7 @@ func (n *Node) stagingRuns() bool {
 	if err != nil {
 		return true
 	}
-	lock.Close()
+	filelock.Release(lock)
 	return false
 }
 

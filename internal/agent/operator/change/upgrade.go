@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 )
@@ -44,7 +45,7 @@ func (o *operation) stage(ctx context.Context, w slotwriter.Writer, p messages.S
 	if err != nil {
 		return false, err
 	}
-	defer lock.Close()
+	defer filelock.Release(lock)
 	if err := w.Admit(offer, p.Insist); err != nil {
 		return false, refused(err)
 	}

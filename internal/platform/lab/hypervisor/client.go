@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
@@ -61,7 +62,8 @@ func (l Lab) Stop(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return lock.Close()
+		filelock.Release(lock)
+		return nil
 	})
 }
 
