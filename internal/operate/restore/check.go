@@ -42,6 +42,7 @@ func (r *run) check(ctx context.Context) error {
 	if err := r.ask(ctx); err != nil {
 		return err
 	}
+	r.findStandbys(ctx)
 	return r.mark(ctx)
 }
 

@@ -55,8 +55,7 @@ type Result struct {
 	// Sealed means that the server has taken the snapshot and waits for the unseal keys that belong to it.
 	Sealed bool
 	// NeedsRestart means that the data is another cluster's. Until they restart, all servers keep the replaced cluster's Raft
-	// certificate, and a standby that has received the snapshot late also keeps that cluster's keys, and can decrypt nothing.
-	// With the seal shamir it is false, because that restart comes before the unsealing.
+	// certificate. With the seal shamir it is false, because that restart comes before the unsealing.
 	NeedsRestart bool
 
 	ClusterID string // the id of the cluster that the archive was taken from; empty if the server is sealed and there is no manifest
@@ -97,7 +96,8 @@ type run struct {
 	keyFits bool                // the target's seal has decrypted the archive's checksums; valid once the archive is approved
 	out     Result
 
-	declaresAudit bool // the target is an OpenBao with audit blocks
+	standbys      []string // see findStandbys
+	declaresAudit bool     // the target is an OpenBao with audit blocks
 }
 
 func (r *run) run(ctx context.Context) (_ Result, err error) {
@@ -125,6 +125,9 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 		return Result{}, err
 	}
 	r.out.NeedsRestart = r.seal != shamir && r.out.ClusterID != r.before
+	if r.out.NeedsRestart {
+		return r.out, r.confirmStandbys(ctx)
+	}
 	return r.out, nil
 }
 

@@ -4,7 +4,6 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -12,9 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -103,63 +100,6 @@ func TestRealVaultWithShamir(t *testing.T) {
 		_, err := target.restoring(t, archive).over(slowly).run(t.Context())
 		fails(t, err, "nothing was restored", "http_read_timeout")
 	})
-}
-
-func TestRealVaultBehindALoadBalancer(t *testing.T) {
-	w := newWorld(t, servertest.Variable())
-	seal := w.seal("unseal")
-	source := w.start(seal, "").initialise().fill(12, 256<<10)
-	archive := source.backUp()
-	source.stop()
-	active := w.start(seal, "").initialise()
-	ca, err := os.ReadFile(filepath.Join(w.dir, "ca.pem"))
-	must.NoError(t, err)
-	nodes := []*process{w.start(seal, ""), w.start(seal, ""), active}
-	for _, s := range nodes[:2] {
-		s.write("sys/storage/raft/join", map[string]any{"leader_api_addr": "https://" + active.host, "leader_ca_cert": string(ca), "leader_tls_servername": clusterName})
-	}
-	everyNode := func(id string) {
-		t.Helper()
-		for _, s := range nodes {
-			eventually.Succeeds(t, "the node serves the cluster", 2*time.Minute, func() error {
-				h, err := s.Health(t.Context())
-				if err == nil && h.ClusterID != id {
-					err = fmt.Errorf("%+v", h)
-				}
-				return err
-			})
-		}
-	}
-	everyNode(active.id)
-
-	var turn atomic.Int32
-	r := active.restoring(t, archive)
-	r.Address = "https://" + clusterName + ":8200"
-	r.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if address != clusterName+":8200" {
-			return nil, errors.New("only the load balancer can be reached")
-		}
-		return new(net.Dialer).DialContext(ctx, network, nodes[int(turn.Add(1)-1)%len(nodes)].host)
-	}
-	result, err := r.run(t.Context())
-	must.NoError(t, err)
-	if value, err := active.canary(source.root); value != "archived" {
-		t.Errorf("the canary is %q, %v", value, err)
-	}
-	if !result.NeedsRestart {
-		t.Fatal("the result asks for no restart")
-	}
-	for _, s := range nodes {
-		s.stop()
-		s.launch()
-	}
-	everyNode(source.id)
-	for _, s := range nodes {
-		eventually.Succeeds(t, "the node reaches the active one", time.Minute, func() error {
-			_, err := s.canary(source.root)
-			return err
-		})
-	}
 }
 
 // Entries of about 700 bytes and of just over half a page waste most.

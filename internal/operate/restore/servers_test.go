@@ -75,6 +75,7 @@ type process struct {
 	w           *world
 	dir, host   string
 	stop        func()
+	signal      func(os.Signal) error
 	root, key   string // after initialise; key only with the seal shamir
 	id, version string
 }
@@ -107,6 +108,7 @@ listener "tcp" {
 func (s *process) launch() {
 	server := servertest.Run(s.w.t, s.w.program, filepath.Join(s.dir, "server.hcl"), "TMPDIR="+s.dir)
 	s.stop = func() { server.Stop(os.Kill) }
+	s.signal = server.Signal
 	server.Await(s.w.t, "the server responds", func() error {
 		_, err := s.SealStatus(context.Background())
 		return err

@@ -92,6 +92,22 @@ func (f *Finder) dial(ctx context.Context, address *url.URL) (_ *Server, err err
 	return s, nil
 }
 
+// HealthAt asks one node, at an address that the cluster has named.
+func (f *Finder) HealthAt(ctx context.Context, address string) (vault.Health, error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != f.address.Scheme {
+		return vault.Health{}, fmt.Errorf("%q is not a usable address", address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, sideTimeout)
+	defer cancel()
+	s, err := f.dial(ctx, u)
+	if err != nil {
+		return vault.Health{}, err
+	}
+	s.Close()
+	return s.Found, nil
+}
+
 // standbyError means that only standbys were reached, which can change at any moment.
 type standbyError struct{ error }
 
