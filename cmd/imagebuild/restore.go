@@ -138,14 +138,15 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if result.NeedsRestart {
-		o.Print("restart all servers of this cluster together; until then, a new node can fail to join, and a standby to take over: see imagebuild help restore-by-hand")
+		o.Print("joins and failovers can fail until this cluster has restarted; " + restore.RestartAdvice)
 	}
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), struct {
-			Schema    string `json:"schema"`
-			ClusterID string `json:"cluster_id,omitempty"`
-			Sealed    bool   `json:"sealed"` // the server waits for the unseal keys of the archive's cluster
-		}{"strongroom.restore/v1", result.ClusterID, result.Sealed})
+			Schema       string `json:"schema"`
+			ClusterID    string `json:"cluster_id,omitempty"`
+			Sealed       bool   `json:"sealed"` // the server waits for the unseal keys of the archive's cluster
+			NeedsRestart bool   `json:"needs_restart,omitempty"`
+		}{"strongroom.restore/v1", result.ClusterID, result.Sealed, result.NeedsRestart})
 	}
 	id := page.Printable(result.ClusterID)
 	switch {

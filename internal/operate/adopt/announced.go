@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // addressInNetwork is the example of a template that does not depend on the names or the order of interfaces.
@@ -47,7 +48,7 @@ func checkAnnounced(p *planner, k *item) {
 
 // usesTwoNetworks reports whether the member announces two private addresses of its own.
 func (p *planner) usesTwoNetworks() bool {
-	if c := p.in.Cluster; c != nil && sharesAddress(c.members, p.oldAPIAddr) {
+	if c := p.in.Cluster; c != nil && vault.SharesAddress(c.members, p.oldAPIAddr) {
 		return false
 	}
 	api := hostOf(p.oldAPIAddr)

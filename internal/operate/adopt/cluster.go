@@ -68,11 +68,8 @@ type status struct {
 
 // member is an entry of sys/ha-status, with what the member shows at its own address.
 type member struct {
-	APIAddress     string `json:"api_address"`
-	ClusterAddress string `json:"cluster_address"`
-	Active         bool   `json:"active_node"`
-	Version        string `json:"version"`
-	config         *configuration
+	vault.HANode
+	config *configuration
 }
 
 type autopilotConfiguration struct {
@@ -191,14 +188,14 @@ func (r reader) readMembers(ctx context.Context) {
 	var ha struct{ Nodes []member }
 	if leader, err := r.client.Leader(ctx); err != nil || leader.Address != "" { // file storage has no members
 		if !r.read(ctx, "sys/ha-status", &ha) && leader.Address != "" {
-			ha.Nodes = []member{{APIAddress: leader.Address, ClusterAddress: leader.ClusterAddress, Active: true}}
+			ha.Nodes = []member{{HANode: vault.HANode{APIAddress: leader.Address, ClusterAddress: leader.ClusterAddress, Active: true}}}
 		}
 	}
 	r.members = ha.Nodes[:min(len(ha.Nodes), maxMembers)]
 	slices.SortFunc(r.members, func(a, b member) int { return cmp.Compare(a.ClusterAddress, b.ClusterAddress) })
 	var asking sync.WaitGroup
 	for i := range r.members {
-		if m := &r.members[i]; !sharesAddress(r.members, m.APIAddress) {
+		if m := &r.members[i]; !vault.SharesAddress(r.members, m.APIAddress) {
 			asking.Go(func() { m.config, _ = r.readConfig(ctx, strings.TrimRight(m.APIAddress, "/")) })
 		}
 	}
@@ -210,11 +207,6 @@ func (r reader) readMembers(ctx context.Context) {
 	var err error
 	r.config, err = r.readConfig(ctx, r.Address)
 	r.succeeded(sanitizedPath, err)
-}
-
-// sharesAddress reports whether several members announce an address, which is then that of a load balancer.
-func sharesAddress(members []member, address string) bool {
-	return len(slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.APIAddress != address })) > 1
 }
 
 func (r reader) readRaft(ctx context.Context) {

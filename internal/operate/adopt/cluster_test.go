@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // handBuilt takes the address of a member, the ports of the API and of Raft, and the site's directory.
@@ -215,7 +216,7 @@ func TestClusterInNoStateToMoveHasBlockers(t *testing.T) {
 		return c
 	}
 	for want, c := range map[string]*Cluster{
-		"versions 2.0.0 and 2.0.1":           {members: []member{{Version: "2.0.1"}, {Version: "2.0.0"}}},
+		"versions 2.0.0 and 2.0.1":           {members: []member{{HANode: vault.HANode{Version: "2.0.1"}}, {HANode: vault.HANode{Version: "2.0.0"}}}},
 		"differs from the active node in ui": {members: []member{{config: shown(true)}}},
 		"unhealthy: b":                       {autopilot: &autopilotConfiguration{unhealthy: []string{"b"}}},
 		"change of the seal is under way":    {status: status{Migration: true}},

@@ -3,6 +3,8 @@ package adopt
 import (
 	"cmp"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // This file contains the checks and the explanations of [meanings], except those of the announced addresses.
@@ -70,7 +72,7 @@ func checkStackdriver(p *planner, _ *item) {
 // port than the members'.
 func checkLeader(p *planner, k *item) {
 	host, port := splitAddress(k.value())
-	mayBeBalancer := k.answered || p.in.Cluster != nil && sharesAddress(p.in.Cluster.members, k.value())
+	mayBeBalancer := k.answered || p.in.Cluster != nil && vault.SharesAddress(p.in.Cluster.members, k.value())
 	if port != p.apiPort() || mayBeBalancer && !isIP(host) {
 		p.connects("join", k.value())
 	}

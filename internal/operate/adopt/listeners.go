@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // privateAddress is the template with which one node.hcl serves all nodes.
@@ -161,7 +163,7 @@ func (p *planner) announced() (apiAddr, clusterAddr string) {
 func (p *planner) addresses(apiAddr, clusterAddr, apiPort, clusterPort string) {
 	apiHost, announcedPort := splitAddress(apiAddr)
 	api := p.node.key("api_addr").from("api_addr")
-	if c := p.in.Cluster; c != nil && sharesAddress(c.members, apiAddr) {
+	if c := p.in.Cluster; c != nil && vault.SharesAddress(c.members, apiAddr) {
 		api.values = []string{httpsURL(apiHost, cmp.Or(announcedPort, "443"))}
 	} else if host := hostForNodes(apiHost); host != "" {
 		api.values = []string{httpsURL(host, apiPort)}

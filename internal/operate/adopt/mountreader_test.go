@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // liveMount is a mount in a real server. Writing its configuration makes no connection.
@@ -206,7 +207,7 @@ func TestLargeResponsesDoNotEndTheSurvey(t *testing.T) {
 func TestLoadBalancerOfTheJoinGetsARule(t *testing.T) {
 	const balancer = "https://balancer.test:8200"
 	for name, in := range map[string]Input{
-		"announced": {Cluster: &Cluster{members: []member{{APIAddress: balancer}, {APIAddress: balancer}}}},
+		"announced": {Cluster: &Cluster{members: []member{{HANode: vault.HANode{APIAddress: balancer}}, {HANode: vault.HANode{APIAddress: balancer}}}}},
 		"answered":  {Answers: map[string]string{"join.leader.address": balancer}},
 	} {
 		in.Files = mustRead(t, writeFile(t, t.TempDir(), "vault.hcl", smallest))

@@ -72,8 +72,6 @@ func member(h vault.Health) http.HandlerFunc {
 			_ = json.NewEncoder(w).Encode(h)
 		case "/v1/sys/leader":
 			fmt.Fprint(w, `{"leader_address":"https://node-1:8200"}`)
-		case "/v1/sys/ha-status":
-			fmt.Fprint(w, `{"data":{"nodes":[{"api_address":"https://node-2:8200","cluster_address":"https://node-2:8201"}]}}`)
 		case "/v1/sys/storage/raft/configuration":
 			fmt.Fprint(w, `{"data":{"config":{"servers":[{"node_id":"one","address":"node-1:8201","leader":true},{"node_id":"two","address":"node-2:8201"}]}}}`)
 		}

@@ -80,9 +80,11 @@ type pace struct {
 	stall       time.Duration // after which an upload that makes no progress is given up
 	election    time.Duration // for which a cluster may have no active node
 	settle      time.Duration // for which a server may go on serving the old data after the upload
+	announce    time.Duration // for which a new standby may be missing from sys/ha-status
 }
 
-var usualPace = pace{verifyFirst: 256 << 20, progress: 5 * time.Second, stall: 2 * time.Minute, election: time.Minute, settle: 30 * time.Second}
+var usualPace = pace{verifyFirst: 256 << 20, progress: 5 * time.Second, stall: 2 * time.Minute, election: time.Minute, settle: 30 * time.Second,
+	announce: 10 * time.Second}
 
 type run struct {
 	Options

@@ -1,27 +1,29 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/vault"
 )
+
+// RestartAdvice follows the restore of another cluster's backup. After the restart the servers use the archive's Raft
+// certificate, so the snapshot can no longer reach a standby that still has the old data.
+const RestartAdvice = "when every standby runs and none shows the replaced cluster's id in vault status, " +
+	"restart all servers together: see imagebuild help restore-by-hand"
 
 // findStandbys notes the standbys that this computer can reach. No token is known that could list them after the restore.
 func (r *run) findStandbys(ctx context.Context) {
 	if r.seal == shamir || r.archive.clusterID() == r.before {
 		return
 	}
-	members, err := r.active.RaftConfiguration(ctx, r.Token.Reveal())
-	var addresses map[string]string
-	if err == nil {
-		addresses, err = r.apiAddresses(ctx)
-	}
+	members, status, err := r.readMembers(ctx)
 	if err != nil {
 		r.printf("warning: cannot check that the standbys take the archive too: %v", err)
 		return
@@ -30,65 +32,74 @@ func (r *run) findStandbys(ctx context.Context) {
 		if m.Leader {
 			continue
 		}
-		address := addresses[m.Address]
-		err := errors.New("it has not reported to the active node")
-		if address != "" {
-			_, err = r.finder.HealthAt(ctx, address)
-		}
+		address, err := r.reach(ctx, m, status)
 		if err != nil {
-			r.printf("warning: cannot check that the standby %s takes the archive too: %v", cmp.Or(address, m.ID), err)
+			r.printf("warning: cannot check that the standby %s takes the archive too: %v", m.ID, err)
 			continue
 		}
 		r.standbys = append(r.standbys, address)
 	}
 }
 
-// apiAddresses maps Raft's addresses to those of the API. It lacks a member that is down, or has only just joined.
-func (r *run) apiAddresses(ctx context.Context) (map[string]string, error) {
-	var status struct {
-		Data struct {
-			Nodes []struct {
-				API     string `json:"api_address"`
-				Cluster string `json:"cluster_address"`
-			}
+// readMembers gives the standbys that have just joined the time to announce themselves.
+func (r *run) readMembers(ctx context.Context) ([]vault.RaftServer, vault.HAStatus, error) {
+	var status struct{ Data vault.HAStatus }
+	members, err := r.active.RaftConfiguration(ctx, r.Token.Reveal())
+	if err != nil {
+		return nil, status.Data, err
+	}
+	for range wait.Every(pollInterval).For(r.pace.announce).Attempts(ctx) {
+		err = r.active.Read(ctx, "sys/ha-status", r.Token.Reveal(), &status)
+		if err != nil || len(status.Data.Nodes) >= len(members) {
+			break
 		}
 	}
-	if err := r.active.Read(ctx, "sys/ha-status", r.Token.Reveal(), &status); err != nil {
-		return nil, err
+	return members, status.Data, err
+}
+
+// reach returns the address at which a member, and no other, responds.
+func (r *run) reach(ctx context.Context, m vault.RaftServer, status vault.HAStatus) (string, error) {
+	i := slices.IndexFunc(status.Nodes, func(node vault.HANode) bool { return node.ClusterAddress == "https://"+m.Address })
+	if i < 0 {
+		return "", errors.New("it has not reported to the active node, so it is probably down")
 	}
-	addresses := map[string]string{}
-	for _, node := range status.Data.Nodes {
-		addresses[strings.TrimPrefix(node.Cluster, "https://")] = node.API
+	address := status.Nodes[i].APIAddress
+	if vault.SharesAddress(status.Nodes, address) {
+		return "", fmt.Errorf("it shares the address %s with other members", address)
 	}
-	return addresses, nil
+	if _, err := r.finder.HealthAt(ctx, address); err != nil {
+		return "", fmt.Errorf("%s: %w", address, err)
+	}
+	return address, nil
 }
 
 // confirmStandbys waits until the standbys serve the restored data too.
 func (r *run) confirmStandbys(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.Patience, fmt.Errorf("no result within %s", r.Patience))
 	defer cancel()
-	var failures []string
-	for _, address := range r.standbys {
+	failures := make([]error, len(r.standbys))
+	var waiting sync.WaitGroup
+	for i, address := range r.standbys {
 		r.printf("waiting for the standby %s to take the archive", address)
-		if err := r.awaitStandby(ctx, address); err != nil {
-			failures = append(failures, fmt.Sprintf("the standby %s: %v", address, err))
-		}
+		waiting.Go(func() {
+			if err := r.awaitStandby(ctx, address); err != nil {
+				failures[i] = fmt.Errorf("the standby %s %w", address, err)
+			}
+		})
 	}
-	if len(failures) == 0 {
-		return nil
+	waiting.Wait()
+	if err := errors.Join(failures...); err != nil {
+		return hints.With(fmt.Errorf("the cluster %s is restored, but %w", r.out.ClusterID, err), "do not restore again; "+RestartAdvice)
 	}
-	return hints.With(fmt.Errorf("the cluster %s is restored, but not on %s", r.out.ClusterID, strings.Join(failures, "; nor on ")),
-		"do not restore again; restart all servers of this cluster together: see imagebuild help restore-by-hand")
+	return nil
 }
 
 // awaitStandby is patient with a standby that is silent or has the old data, because a large snapshot takes long to arrive.
 // One that has the new data and the old keys responds without a cluster id, and does not recover by itself.
 func (r *run) awaitStandby(ctx context.Context, address string) error {
-	var failure error
 	since := time.Now()
 	for range wait.Every(pollInterval).Attempts(ctx) {
 		health, err := r.finder.HealthAt(ctx, address)
-		failure = err
 		switch {
 		case err != nil, health.ClusterID == r.before:
 			since = time.Now()
@@ -96,13 +107,10 @@ func (r *run) awaitStandby(ctx context.Context, address string) error {
 			return nil
 		case time.Since(since) <= r.pace.settle:
 		case health.Sealed:
-			return errors.New("it has sealed itself")
+			return errors.New("has sealed itself")
 		default:
-			return errors.New("it cannot decrypt the data")
+			return errors.New("cannot decrypt the data")
 		}
 	}
-	if failure != nil && !errors.Is(failure, context.Cause(ctx)) {
-		return fmt.Errorf("%w: %w", context.Cause(ctx), failure)
-	}
-	return context.Cause(ctx)
+	return fmt.Errorf("has not confirmed it: %w", context.Cause(ctx))
 }

@@ -104,14 +104,6 @@ func TestRealVaultWithALateStandby(t *testing.T) {
 	late := c.nodes[0]
 	r := c.active.restoring(t, c.archive)
 	r.pace.settle = 10 * time.Second
-	eventually.Succeeds(t, "both standbys have reported", time.Minute, func() error {
-		var status struct{ Data struct{ Nodes []any } }
-		err := c.active.Read(t.Context(), "sys/ha-status", []byte(c.active.root), &status)
-		if err == nil && len(status.Data.Nodes) < len(c.nodes) {
-			err = fmt.Errorf("%v", status.Data.Nodes)
-		}
-		return err
-	})
 	r.Print = func(line string) {
 		t.Log(line)
 		switch {
@@ -122,7 +114,6 @@ func TestRealVaultWithALateStandby(t *testing.T) {
 		}
 	}
 	_, err := r.run(t.Context())
-	fails(t, err, "is restored, but not on", "the standby https://"+late.host, "restart all servers")
-	t.Log(err)
+	fails(t, err, "is restored, but", "the standby https://"+late.host+" cannot decrypt the data", "restart all servers")
 	c.restartsWithTheArchive()
 }

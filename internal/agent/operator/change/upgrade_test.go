@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -141,7 +142,9 @@ func (s *slottedSite) awaitIdle() {
 	for _, m := range s.machines {
 		eventually.Succeeds(s.t, "the operation has ended", time.Minute, func() error {
 			lock, err := m.node.lock()
-			lock.Close()
+			if err == nil {
+				filelock.Release(lock)
+			}
 			return err
 		})
 	}
