@@ -58,7 +58,7 @@ func recordHost(ctx context.Context, stage control.Stage, root, path string) (*c
 	if err != nil {
 		return nil, &exit{exitOf(err), err}
 	}
-	check.Run(ctx, b, digest, recorder, stage, check.Options{})
+	check.Run(ctx, b, digest, recorder, stage, patiently())
 	return recorder, nil
 }
 

@@ -240,9 +240,14 @@ func verifier() func(context.Context, control.Stage) error {
 }
 
 // patiently are the options of a command that ends after its verification. It waits for the digest of a large program,
-// which it would otherwise begin again each time, and says so.
+// which it would otherwise begin again each time, and for the search for keys on a slow disk, and says so.
 func patiently() check.Options {
-	return check.Options{Progress: host.BytesHashed, Slow: func(id string) {
+	progress := func() int64 { return host.BytesHashed() + host.FilesSearched() }
+	return check.Options{Progress: progress, Slow: func(id string) {
+		if files := host.FilesSearched(); files > 0 {
+			fmt.Fprintf(os.Stderr, "%s: still running, %d files searched so far\n", id, files)
+			return
+		}
 		fmt.Fprintf(os.Stderr, "%s: still computing digests, %d MiB so far\n", id, host.BytesHashed()>>20)
 	}}
 }

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
 )
@@ -10,3 +11,8 @@ import (
 func (NotRunning) ServerKeys(context.Context, keysearch.Scope) (keysearch.Result, error) {
 	return keysearch.Result{}, ErrNotRunning
 }
+
+var searched atomic.Int64
+
+// FilesSearched returns how many files this process has opened in its searches for a server's keys.
+func FilesSearched() int64 { return searched.Load() }

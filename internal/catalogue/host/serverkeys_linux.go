@@ -39,6 +39,7 @@ func (f searchedFiles) Names(p string, most int) ([]string, error) {
 }
 
 func (f searchedFiles) Open(p string) (io.ReadCloser, error) {
+	searched.Add(1)
 	file, err := f.open(p, unix.O_NONBLOCK|unix.O_NOCTTY)
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
-	"context"
 	"errors"
 	"io"
 	"path"
@@ -22,7 +21,7 @@ func (s *search) read(p string, most int64) (n int64, more bool) {
 		return 0, false
 	}
 	defer file.Close()
-	text, err := textOf(p, interruptible{s.ctx, file})
+	text, err := textOf(p, interruptible{s.isLate, file})
 	limited := &io.LimitedReader{R: text, N: most}
 	var keys secrets.ServerKeys
 	if err == nil {
@@ -45,12 +44,12 @@ func (s *search) noteKeys(p string, keys secrets.ServerKeys) {
 }
 
 type interruptible struct {
-	ctx context.Context
+	isLate func() bool
 	io.Reader
 }
 
 func (r interruptible) Read(b []byte) (int, error) {
-	if r.ctx.Err() != nil {
+	if r.isLate() {
 		return 0, errTime
 	}
 	return r.Reader.Read(b)

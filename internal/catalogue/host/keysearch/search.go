@@ -56,10 +56,12 @@ type Gap struct {
 
 // The limits of a search.
 const (
-	mostTime    = 12 * time.Second // A control may take 20.
-	mostEntries = 50_000           // of one directory
-	mostQueued  = 4 << 20          // bytes in the paths of directories that wait
-	mostFiles   = 100              // with secrets
+	usualTime   = 12 * time.Second
+	leastFiles  = 10_000 // are searched even after usualTime, so that a slow host gets the same result as a fast one
+	mostTime    = 3 * time.Minute
+	mostEntries = 50_000  // of one directory
+	mostQueued  = 4 << 20 // bytes in the paths of directories that wait
+	mostFiles   = 100     // with secrets
 	mostGaps    = 10
 	headBytes   = 1 << 20  // of every file
 	restBytes   = 64 << 20 // of all longer files together
@@ -73,12 +75,14 @@ var (
 
 type search struct {
 	Result
-	ctx    context.Context
-	files  Files
-	scope  Scope
-	queue  []string
-	queued int // bytes
-	long   []longFile
+	ctx        context.Context
+	began      time.Time
+	files      Files
+	scope      Scope
+	queue      []string
+	queued     int // bytes
+	long       []longFile
+	secondPass bool
 }
 
 type longFile struct {
@@ -86,11 +90,10 @@ type longFile struct {
 	size int64
 }
 
-// Run searches the beginning of every file, and then as much of the longer files as its limits allow.
+// Run searches the beginning of every file, and then as much of the longer files as its limits allow. It outlasts
+// the deadline of ctx, because a control gets more time while it makes progress.
 func Run(ctx context.Context, files Files, scope Scope) Result {
-	ctx, cancel := context.WithTimeout(ctx, mostTime)
-	defer cancel()
-	s := &search{ctx: ctx, files: files, scope: scope}
+	s := &search{ctx: ctx, began: time.Now(), files: files, scope: scope}
 	for _, root := range scope.Roots {
 		s.visit(root)
 	}
@@ -107,10 +110,19 @@ func Run(ctx context.Context, files Files, scope Scope) Result {
 	return s.Result
 }
 
+// isLate reports whether the search has used up its time.
+func (s *search) isLate() bool {
+	allowed := mostTime
+	if s.secondPass || s.Searched >= leastFiles {
+		allowed = usualTime
+	}
+	return time.Since(s.began) > allowed || errors.Is(s.ctx.Err(), context.Canceled)
+}
+
 // limit returns the reason for which the search must end, or nil.
 func (s *search) limit() error {
 	switch {
-	case s.ctx.Err() != nil:
+	case s.isLate():
 		return errTime
 	case len(s.Files) >= mostFiles:
 		return errFiles
@@ -168,6 +180,7 @@ func (s *search) visit(p string) {
 
 // finishLongFiles reads the shortest first, so that one huge log does not hide the others.
 func (s *search) finishLongFiles() {
+	s.secondPass = true
 	slices.SortStableFunc(s.long, func(a, b longFile) int { return cmp.Compare(a.size, b.size) })
 	left := int64(restBytes)
 	for _, f := range s.long {
