@@ -15,5 +15,5 @@ func (o Options) writeCollector() error {
 			lines.WriteString(variable + "\n")
 		}
 	}
-	return atomicfile.WriteFile(o.path(collector.EnvironmentFile), []byte(lines.String()), 0o644)
+	return atomicfile.WriteFile(o.path(collector.EnvironmentFile), []byte(lines.String()), 0o600)
 }

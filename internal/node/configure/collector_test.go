@@ -1,6 +1,8 @@
 package configure_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -27,5 +29,9 @@ func TestTheCollectorIsSizedForTheMachine(t *testing.T) {
 		if got := read(t, o.Root, collector.EnvironmentFile); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+	// hostcheck verify wants each environment file of a server closed, as one that may contain credentials.
+	if mode := must.Get(os.Stat(filepath.Join(o.Root, collector.EnvironmentFile))).Mode(); mode != 0o600 {
+		t.Errorf("the file has the mode %v", mode)
 	}
 }

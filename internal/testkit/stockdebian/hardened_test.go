@@ -31,13 +31,17 @@ import (
 )
 
 // guideUnit checks the machine as one without a baseline, which it hides, and leaves the report on the disk: nobody can log in.
+// Such a machine has no AppArmor profile for hostcheck either. The first check can miss its deadlines, because the
+// emulated machine is still busy with its boot.
 const guideUnit = `[Unit]
 After=vault.service hostcheck.service
 
 [Service]
 Type=oneshot
 TemporaryFileSystem=/usr/lib/strongroom:ro
+AppArmorProfile=unconfined
 ExecStartPre=/usr/bin/sleep 20
+ExecStart=-/usr/bin/hostcheck verify
 ExecStart=-/usr/bin/hostcheck verify --format json --output /var/lib/hostcheck/guide.json
 ExecStart=/usr/bin/hostcheck capture --output /var/lib/hostcheck/guide-capture.json
 ExecStart=/usr/bin/sync
