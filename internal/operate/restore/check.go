@@ -39,10 +39,10 @@ func (r *run) check(ctx context.Context) error {
 	if err := r.checkRoom(ctx, content); err != nil {
 		return err
 	}
+	r.findStandbys(ctx)
 	if err := r.ask(ctx); err != nil {
 		return err
 	}
-	r.findStandbys(ctx)
 	return r.mark(ctx)
 }
 
