@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -59,7 +60,7 @@ func (r *run) readMembers(ctx context.Context) ([]vault.RaftServer, vault.HAStat
 
 // reach returns the address at which a member, and no other, responds.
 func (r *run) reach(ctx context.Context, m vault.RaftServer, status vault.HAStatus) (string, error) {
-	i := slices.IndexFunc(status.Nodes, func(node vault.HANode) bool { return node.ClusterAddress == "https://"+m.Address })
+	i := slices.IndexFunc(status.Nodes, func(node vault.HANode) bool { return cluster.RaftAddress(node.ClusterAddress) == m.Address })
 	if i < 0 {
 		return "", errors.New("it has not reported to the active node, so it is probably down")
 	}
