@@ -3,10 +3,12 @@ package check
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
 )
 
 // snapshot reads each path and each unit of a host once in a run. Many controls need the same few (each sysctl all of
@@ -20,6 +22,7 @@ type snapshot struct {
 
 	derived   memo[any]
 	processes memo[host.Process]
+	searches  memo[keysearch.Result]
 
 	mu    sync.Mutex
 	units map[string]unitResult
@@ -53,6 +56,11 @@ func (s *snapshot) Derived(key string, compute func() any) any {
 // Process implements host.Host.
 func (s *snapshot) Process(pid int) (host.Process, error) {
 	return s.processes.get(strconv.Itoa(pid), func(string) (host.Process, error) { return s.Host.Process(pid) })
+}
+
+// ServerKeys implements host.Host. A late control runs twice, and a search can take minutes.
+func (s *snapshot) ServerKeys(ctx context.Context, scope keysearch.Scope) (keysearch.Result, error) {
+	return s.searches.get(fmt.Sprintf("%q", scope), func(string) (keysearch.Result, error) { return s.Host.ServerKeys(ctx, scope) })
 }
 
 // Unit implements host.Host. A timeout is the caller's and not cached; for the same reason no caller waits for the request of

@@ -41,7 +41,7 @@ func (w worker) end() { close(w.controls) }
 func (w worker) check(ctx context.Context, c control.Control, opts Options) (obs []control.Observation, ok bool) {
 	obs, late, err := w.try(ctx, c, opts)
 	if err == nil && late && control.Worst(obs) != control.Pass {
-		// What the control asked after its timeout was refused. By now the digests are known, so this run is in time.
+		// What the control asked after its timeout was refused. By now the slow results are cached, so this run is in time.
 		obs, _, err = w.try(ctx, c, opts)
 	}
 	if err != nil {
