@@ -241,6 +241,7 @@ func TestRemovedAndListed(t *testing.T) {
 	}
 	withToken := func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) }
 	const refused = "this node was removed from its cluster"
+	const unconfirmed = refused + ", according to its server alone"
 	var own *fake
 	again := func(o *Options) {
 		o.Restart = func(context.Context) error {
@@ -268,8 +269,8 @@ func TestRemovedAndListed(t *testing.T) {
 		"no token, and in vain":     {nil, []func(*Options){inVain}, []any{shut}, "auto-unseal (transit) runs at its start only", false},
 		"not listed":                {listing("node-2"), []func(*Options){withToken}, []any{gone}, refused, true},
 		"not listed, found later":   {listing("node-2"), []func(*Options){withToken, again}, []any{fakeHealth(true, true), shut}, refused, true},
-		"may not ask":               {http.StatusForbidden, []func(*Options){withToken}, []any{gone}, refused, true},
-		"listed, and has no tokens": {listing("node-1"), nil, []any{shut, serving}, refused, true},
+		"may not ask":               {http.StatusForbidden, []func(*Options){withToken}, []any{gone}, unconfirmed, true},
+		"listed, and has no tokens": {listing("node-1"), nil, []any{shut, serving}, unconfirmed, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			local, leader, id := pair(t)
@@ -289,6 +290,9 @@ func TestRemovedAndListed(t *testing.T) {
 			}
 			if err == nil || !strings.Contains(err.Error(), c.part) || asRefusal(err).Final != c.final {
 				t.Errorf("got %v, want %q", err, c.part)
+			}
+			if waits := strings.Contains(fmt.Sprint(err), "wait until the cluster has an active node"); waits != (c.part == unconfirmed) {
+				t.Errorf("got %v; only a removal that nobody has confirmed must advise waiting", err)
 			}
 			if restarts > 1 {
 				t.Errorf("started again %d times", restarts)

@@ -11,9 +11,15 @@ import (
 // the active node lists this node, or it cannot be queried and a restart of the server has not been tried yet.
 func (j *Joiner) removed(ctx context.Context, p *pass, own serverState) error {
 	listed, known := j.leaderLists(ctx, own)
-	if !listed && (known || !j.mayRestart(own)) {
-		return refuse(resetHint+": a removed id cannot join again (see imagebuild help reset-node)",
-			"this node was removed from its cluster")
+	const reason = "this node was removed from its cluster"
+	const hint = resetHint + ": a removed id cannot join again (see imagebuild help reset-node)"
+	if known && !listed {
+		return refuse(hint, reason)
+	}
+	if !listed && !j.mayRestart(own) {
+		// After a power cut, a member can report this until the election, and the cluster may need its data for that.
+		return refuse("wait until the cluster has an active node, because the server may be wrong; if it still reports this, "+hint,
+			reason+", according to its server alone")
 	}
 	p.staleRemoval = true
 	j.Log.WarnContext(ctx, "the server reports that it was removed, which may be outdated: waiting for its connection to the active node", "leader_lists_it", listed, "issue", slowReplay)
