@@ -78,7 +78,7 @@ func (l directoryLab) start(name string) (string, error) {
 	case n.AwaitsHolders():
 		return fmt.Sprintf("%s runs, and is sealed. To unseal it, run: %s\n", name, l.dir.Command("unseal")), nil
 	}
-	return fmt.Sprintf("%s runs, and its server is %s.\n", name, n.Status.Server.State), nil
+	return fmt.Sprintf("%s runs, and its server is %s.\n", name, n.Status.Server.StateInWords()), nil
 }
 
 func (l directoryLab) replace(name string) error {

@@ -130,6 +130,17 @@ type ServerStatus struct {
 	RefusesShares bool `json:"refuses_shares,omitempty"`
 }
 
+// StateInWords completes the sentence "the server is".
+func (s ServerStatus) StateInWords() string {
+	switch s.State {
+	case ServerUnknown:
+		return "not responding"
+	case ServerRecovery:
+		return "in recovery mode"
+	}
+	return s.State
+}
+
 // UnsealStatus counts the shares that a sealed server has been given.
 type UnsealStatus struct {
 	Progress int `json:"progress"`

@@ -127,5 +127,5 @@ func (s *restorer) phaseOf(ctx context.Context, t target) (phase, error) {
 	case !seal.Sealed && t.Node.IsActive():
 		return temporaryActive, nil
 	}
-	return 0, fmt.Errorf("the server of %s is %s, and not active yet", t.Name, t.Status.Server.State)
+	return 0, fmt.Errorf("the server of %s is %s, and not active yet", t.Name, t.Status.Server.StateInWords())
 }

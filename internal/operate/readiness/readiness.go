@@ -62,7 +62,7 @@ func (e Expectation) symptom(n *operator.NodeStatus) string {
 	case state == operator.ServerSealed && e.SealedAdvice != "" && !unsealsItself(n):
 		return e.SealedAdvice
 	case state != operator.ServerActive && state != operator.ServerStandby:
-		return "the node has started, and its server is " + state
+		return "the node has started, and its server is " + n.Server.StateInWords()
 	case n.Join != nil && n.Join.State != "ready" && n.Join.State != "off":
 		return "the node is joining its cluster"
 	case n.Server.Role == "non-voter" && !e.MayBeSpare:

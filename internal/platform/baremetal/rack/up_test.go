@@ -424,6 +424,8 @@ func TestStatusSaysWhatANodeLacks(t *testing.T) {
 		"the gate is closed: swap-off":    func(n *operator.NodeStatus) { n.GateOpen, n.Gate = false, failing },
 		"key holders must unseal":         func(n *operator.NodeStatus) { n.Server.State = operator.ServerSealed },
 		"its server is leaderless":        func(n *operator.NodeStatus) { n.Server.State = operator.ServerLeaderless },
+		"its server is not responding":    func(n *operator.NodeStatus) { n.Server.State = operator.ServerUnknown },
+		"its server is in recovery mode":  func(n *operator.NodeStatus) { n.Server.State = operator.ServerRecovery },
 		"cannot join yet: clock":          func(n *operator.NodeStatus) { n.Join = &operator.JoinStatus{State: "refused", Reason: "clock"} },
 		"has no vote yet":                 func(n *operator.NodeStatus) { n.Server.Role = "non-voter" },
 		"has not verified":                func(n *operator.NodeStatus) { n.Verdict = nil },
