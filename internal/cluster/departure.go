@@ -69,8 +69,8 @@ func (j *Joiner) stepDownOnce(ctx context.Context, done func(string)) error {
 	return err
 }
 
-// removeSelf removes this node's peer, and returns when its own server reports it.
-func (j *Joiner) removeSelf(ctx context.Context) error {
+// removeSelf removes this node's peer, and returns when its own server reports it. before is the server's state until now.
+func (j *Joiner) removeSelf(ctx context.Context, before serverState) error {
 	failure := quorum.RemovePeer(ctx, activeNode{j}, j.Identity.NodeID)
 	// The response may be lost, since the server that forwards it is the one that is removed: its state decides.
 	err := until(ctx, removedTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
@@ -78,7 +78,10 @@ func (j *Joiner) removeSelf(ctx context.Context) error {
 		if err != nil {
 			return false, err
 		}
-		return now.removed || failure == nil && (now.sealed || !j.lists(ctx)), nil
+		if failure != nil {
+			return j.isRemovedSince(ctx, before, now), nil
+		}
+		return now.removed || now.sealed || !j.lists(ctx), nil
 	})
 	if err == nil {
 		return nil

@@ -99,7 +99,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return j.markRetired(how.Done, "it had been removed from the cluster")
 	case err != nil:
 		return failed("start the server, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server does not respond: %s", vault.Reason(err))
-	case own.removed && !j.isListed(ctx, own):
+	case j.isRemoved(ctx, own):
 		// The last attempt was interrupted between the removal and the mark.
 		return j.markRetired(how.Done, "it had been removed from the cluster")
 	case !own.initialized || own.sealed:
@@ -109,7 +109,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %v", err)
 	}
 	if how.RiskQuorum {
-		err = j.forceRetire(ctx, how)
+		err = j.forceRetire(ctx, how, own)
 	} else {
 		d, requested := j.departure(how.Done), serverState{}
 		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d, &requested) })
@@ -122,7 +122,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 }
 
 // forceRetire reports what the checks object to, and removes the node all the same.
-func (j *Joiner) forceRetire(ctx context.Context, how Retirement) error {
+func (j *Joiner) forceRetire(ctx context.Context, how Retirement, own serverState) error {
 	s, err := quorum.GetState(ctx, activeNode{j})
 	if err != nil {
 		return j.explain(err)
@@ -135,7 +135,7 @@ func (j *Joiner) forceRetire(ctx context.Context, how Retirement) error {
 			return err
 		}
 	}
-	return j.removeSelf(ctx)
+	return j.removeSelf(ctx, own)
 }
 
 // retryFor repeats try until it succeeds or the limit is over, and then returns its last error.
@@ -157,7 +157,7 @@ func (j *Joiner) retryFor(ctx context.Context, limit time.Duration, waiting func
 
 // tryRetire makes one attempt. Once an attempt has asked for the removal, requested is the server's state from just before.
 func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Removal, requested *serverState) error {
-	if own, err := readState(ctx, j.server); err == nil && own.removed && !j.isListed(ctx, own) {
+	if own, err := readState(ctx, j.server); err == nil && j.isRemovedSince(ctx, *requested, own) {
 		return nil // by the last attempt, whose response was lost
 	}
 	err := j.depart(ctx, d, func(ctx context.Context) error {
@@ -166,7 +166,7 @@ func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Removal, requested *se
 			return failed("try again", "the local server does not respond: %s", vault.Reason(err))
 		}
 		*requested = own
-		return j.removeSelf(ctx)
+		return j.removeSelf(ctx, own)
 	})
 	if err != nil && requested.initialized {
 		// Vault 1.21 hangs for good if it learns of its removal while it forwards a request. The other members know the result.

@@ -24,6 +24,14 @@ const (
 // Serves reports whether the cluster may count on the server for its quorum.
 func (c Condition) Serves() bool { return c == Standby || c == Active }
 
+// InWords completes the sentence "the server is".
+func (c Condition) InWords() string {
+	if c == AwaitsKeys {
+		return string(Sealed)
+	}
+	return string(c)
+}
+
 // LocalState is what the local server reports without a token.
 type LocalState struct {
 	Condition Condition

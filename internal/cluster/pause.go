@@ -82,10 +82,10 @@ func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner,
 		switch {
 		case own.Serves():
 			return j, ""
-		case own != Down && own != Leaderless:
-			return nil, "its server is " + map[bool]string{true: "sealed", false: string(own)}[own == AwaitsKeys]
+		case own != Down && own != Leaderless && own != Removed:
+			return nil, "its server is " + own.InWords()
 		}
-		// A server that does not respond to requests may still vote.
+		// A server that does not respond to requests, or only seems removed, may still vote.
 		if actives := j.actives(ctx, members); len(actives) > 0 {
 			asking = j.through(actives[0])
 			s, err := asking.members(ctx)

@@ -18,7 +18,7 @@ func (j *Joiner) removed(ctx context.Context, p *pass, own serverState) error {
 	}
 	if !listed && !j.mayRestart(own) {
 		// After a power cut, a member can report this until the election, and the cluster may need its data for that.
-		return refuse("wait until the cluster has an active node, because the server may be wrong; if it still reports this, "+hint,
+		return refuse("wait until the cluster has an active node, because the server may be wrong; if it still reports this five minutes later, "+hint,
 			reason+", according to its server alone")
 	}
 	p.staleRemoval = true
@@ -58,7 +58,22 @@ func (j *Joiner) leaderLists(ctx context.Context, own serverState) (listed, know
 	return slices.ContainsFunc(members, func(m vault.RaftServer) bool { return m.ID == j.Identity.NodeID }), err == nil
 }
 
-func (j *Joiner) isListed(ctx context.Context, own serverState) bool {
-	listed, _ := j.leaderLists(ctx, own)
-	return listed
+// isRemoved reports whether the server's report of its removal can be believed: the active node does not list this node. A node that
+// has no token to ask with believes it if the cluster has an active node, so that at least no election depends on it.
+func (j *Joiner) isRemoved(ctx context.Context, own serverState) bool {
+	if !own.removed {
+		return false
+	}
+	if !j.Session.Possible() {
+		return len(j.actives(ctx, nil)) > 0
+	}
+	listed, known := j.leaderLists(ctx, own)
+	return known && !listed
+}
+
+// isRemovedSince is [Joiner.isRemoved] after this node has requested its own removal. A report that is newer than the request needs
+// no confirmation. before is the server's state at the request, and zero if there has been none.
+func (j *Joiner) isRemovedSince(ctx context.Context, before, now serverState) bool {
+	isNews := before.initialized && !before.reportsRemoved
+	return now.removed && isNews || j.isRemoved(ctx, now)
 }

@@ -133,7 +133,7 @@ func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active strin
 		if c.state.active {
 			return RaftAddress(c.state.leaderCluster), nil
 		}
-		runs[c.address] = !c.state.removed
+		runs[c.address] = true // One that seems removed may be wrong, and vote.
 	}
 	for _, c := range unclear {
 		runs[c.address] = !c.problem.final // With a foreign certificate, another machine has the address by now.

@@ -164,6 +164,10 @@ func slowReplayOf(t *testing.T, p product, before int) {
 	if err := j.Once(t.Context()); err != nil || seen.names() != "gate api local listed ready" {
 		t.Errorf("%v: %s", err, seen.names())
 	}
+	if p.name == "vault" && before > 0 {
+		j, _ = slow.joiner(id, w.withRoot)
+		isKeptDuringAnOutage(t, j, first, second)
+	}
 	fourth := w.add("fourth").start().answering()
 	k, seen := fourth.joiner(fourth.identity(slow), w.withRoot)
 	if err := k.Once(t.Context()); err != nil {
@@ -192,6 +196,36 @@ func slowReplayOf(t *testing.T, p product, before int) {
 		return err
 	})
 	eventually.Succeeds(t, "it still knows", waitLong, removed)
+	if p.name == "vault" {
+		j, _ = slow.joiner(id, w.withRoot)
+		if err := j.Retire(t.Context(), now(func(string) {})); err != nil || !j.isRetired(t) {
+			t.Errorf("the removed node is not marked as retired: %v", err)
+		}
+	}
+}
+
+// isKeptDuringAnOutage stops the other members, whereupon j's server seems removed, and then starts them again.
+func isKeptDuringAnOutage(t *testing.T, j *Joiner, others ...*member) {
+	t.Helper()
+	awaitCondition := func(what string, is func(Condition) bool) {
+		eventually.Succeeds(t, what, waitLong, func() error {
+			if own := j.LocalState(t.Context()).Condition; !is(own) {
+				return fmt.Errorf("it is %s", own)
+			}
+			return nil
+		})
+	}
+	for _, m := range others {
+		m.kill()
+	}
+	awaitCondition("it seems removed", func(c Condition) bool { return c == Removed })
+	if giveUp["retirement"](t, briefly(t), j) {
+		t.Error("a voter was retired during an outage")
+	}
+	for _, m := range others {
+		m.start().answering()
+	}
+	awaitCondition("it serves again", Condition.Serves)
 }
 
 // Vault takes no key share once it has seemed removed, although the shares of the join may still unseal it for the time being.

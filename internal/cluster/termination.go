@@ -14,7 +14,7 @@ import (
 func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error {
 	how.Wait = j.Limits.Listed
 	own, down := readState(ctx, j.server)
-	if own.initialized && !own.sealed || own.removed && !j.isListed(ctx, own) || j.notRetired() != nil {
+	if own.initialized && !own.sealed || j.isRemoved(ctx, own) || j.notRetired() != nil {
 		return j.Retire(ctx, how)
 	}
 	clusterID, wasMember, err := FormerMember(j.StateDir, j.Identity.NodeID)

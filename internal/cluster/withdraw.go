@@ -20,7 +20,7 @@ func (j *Joiner) Withdraw(ctx context.Context, done func(string), stop func(cont
 	switch {
 	case err != nil:
 		return failed("check the server's log", "the local server does not respond: %s", vault.Reason(err))
-	case own.removed || !own.initialized:
+	case !own.initialized || j.isRemoved(ctx, own):
 		return stop(ctx)
 	case own.migration:
 		return &Refusal{Kind: ByQuorum, Reason: "the seal is being changed, and the cluster needs every member for that",

@@ -35,9 +35,9 @@ responses:
     remedy: Have the [key holders](../operate/key-holders.md#unseal) unseal it, or check the key service.
   - says: ["removed from the cluster"]
     from: [internal/agent/telemetry]
-    cause: The node's Raft peer has been removed.
+    cause: The node's Raft peer has been removed, or the server [wrongly concludes that](../known-issues.md#faults-of-the-server).
     remedy: >-
-      [Replace the machine](../operate/machines.md#replace-a-machine).
+      Wait until the cluster has an active node. If the message stays, [replace the machine](../operate/machines.md#replace-a-machine).
   - says: ["the node is not ready: …"]
     from: [internal/agent/telemetry]
     cause: The node has not joined its cluster.

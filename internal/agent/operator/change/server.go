@@ -183,7 +183,7 @@ func (n *Node) awaitBack(ctx context.Context, before cluster.Condition) error {
 		return !before.Serves() && now != cluster.Down
 	}
 	if now := n.await(ctx, n.Limits.Back, back); !back(now) {
-		return hints.With(fmt.Errorf("the server was %s before, and is %s after %s", before, now, n.Limits.Back),
+		return hints.With(fmt.Errorf("the server was %s before, and is %s after %s", before.InWords(), now.InWords(), n.Limits.Back),
 			"imagebuild node logs shows the server's log")
 	}
 	return nil

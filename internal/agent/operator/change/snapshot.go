@@ -27,7 +27,7 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 	}
 	if own := j.LocalState(ctx).Condition; own != cluster.Active {
 		return none, operator.Errorf(operator.Refused, "select all members, and the client finds the active node",
-			"only the active node takes snapshots, and this server is %s", own)
+			"only the active node takes snapshots, and this server is %s", own.InWords())
 	}
 	if err := n.mark(SnapshotRequestPath); err != nil {
 		return none, err

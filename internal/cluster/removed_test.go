@@ -1,0 +1,160 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/node/reference"
+)
+
+// seemsRemoved is a member whose server reports that it was removed, and the other member of its join block.
+type seemsRemoved struct {
+	*Joiner
+	own, other *fake
+}
+
+// newSeemsRemoved starts with an active node that lists all three members.
+func newSeemsRemoved(t *testing.T, sealed bool) seemsRemoved {
+	own, other, id := pair(t)
+	own.answers["sys/health"] = removedHealth(sealed, false)
+	own.answers["sys/leader"] = object{"leader_address": other.url}
+	other.answers["sys/storage/raft/configuration"] = voters("node-1", "b", "c")
+	other.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
+	j := joinerOf(t, own, id, func(o *Options) {
+		o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil)
+		o.Limits.Listed = time.Millisecond
+	})
+	j.markMember(serverState{})
+	return seemsRemoved{j, own, other}
+}
+
+func removedHealth(sealed, connected bool) object {
+	health := fakeHealth(true, sealed)
+	health["removed_from_cluster"] = true
+	health["ha_connection_healthy"] = connected
+	return health
+}
+
+func voters(ids ...string) object {
+	var servers []object
+	for _, id := range ids {
+		servers = append(servers, object{"node_id": id, "address": id + ":8201", "voter": true})
+	}
+	return object{"data": object{"config": object{"servers": servers}}}
+}
+
+// briefly cuts short the waits for a cluster that will not change.
+func briefly(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// giveUp has the ways in which a node is given up. Each reports whether that has happened.
+var giveUp = map[string]func(*testing.T, context.Context, *Joiner) bool{
+	"retirement": func(t *testing.T, ctx context.Context, j *Joiner) bool {
+		return j.Retire(ctx, now(func(string) {})) == nil || j.isRetired(t)
+	},
+	"termination": func(t *testing.T, ctx context.Context, j *Joiner) bool {
+		return j.RetireForTermination(ctx, now(func(string) {})) == nil || j.isRetired(t)
+	},
+	"withdrawal": func(_ *testing.T, ctx context.Context, j *Joiner) (stopped bool) {
+		_ = j.Withdraw(ctx, func(string) {}, func(context.Context) error { stopped = true; return nil })
+		return stopped
+	},
+}
+
+// After a power cut, the next election may need the vote of a server that wrongly reports its removal.
+func TestNodeThatSeemsRemovedIsKeptWithoutAnActiveNode(t *testing.T) {
+	t.Parallel()
+	for way, givesUp := range giveUp {
+		for state, sealed := range map[string]bool{"sealed": true, "unsealed": false} {
+			t.Run(way+"/"+state, func(t *testing.T) {
+				t.Parallel()
+				n := newSeemsRemoved(t, sealed)
+				n.other.answer("sys/health", fakeHealth(true, true))
+
+				if givesUp(t, briefly(t), n.Joiner) {
+					t.Error("the node was given up")
+				}
+			})
+		}
+	}
+}
+
+func TestRemovedNodeIsGivenUpIfTheClusterGoesOn(t *testing.T) {
+	t.Parallel()
+	for way, givesUp := range giveUp {
+		for login, hasToken := range map[string]bool{"with a token": true, "without a token": false} {
+			t.Run(way+"/"+login, func(t *testing.T) {
+				n := newSeemsRemoved(t, false)
+				n.other.answer("sys/storage/raft/configuration", voters("b", "c"))
+				if !hasToken {
+					n.Session = NewSession(reference.Secret{}, nil, nil)
+				}
+
+				if !givesUp(t, t.Context(), n.Joiner) {
+					t.Error("the node was kept")
+				}
+			})
+		}
+	}
+}
+
+func TestFailedRemovalDoesNotCountBecauseTheServerSeemsRemoved(t *testing.T) {
+	t.Parallel()
+	n := newSeemsRemoved(t, false)
+	n.own.answer("sys/health", removedHealth(false, true))
+	n.own.answer("auth/token/renew-self", object{"auth": object{"lease_duration": 3600}})
+	n.own.answer("sys/storage/raft/configuration", voters("node-1", "b", "c"))
+	n.own.answer("sys/storage/raft/autopilot/state", threeAlive())
+	n.own.answer(quorum.LockPath, object{"data": object{"version": 1, "metadata": object{"version": 1}}})
+	n.own.answer("sys/storage/raft/remove-peer", http.StatusInternalServerError)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	n.own.after["sys/storage/raft/remove-peer"] = func() {
+		n.own.answers["sys/health"] = removedHealth(false, false)
+		n.other.answer("sys/health", fakeHealth(true, true))
+		time.AfterFunc(3*time.Second, cancel)
+	}
+
+	err := n.Retire(ctx, now(func(string) {}))
+
+	if n.own.count("sys/storage/raft/remove-peer") == 0 {
+		t.Fatalf("the removal was not requested: %v", err)
+	}
+	if err == nil || n.isRetired(t) {
+		t.Errorf("got %v and retired %t, although the peer was not removed", err, n.isRetired(t))
+	}
+}
+
+func TestPauseAsksTheActiveNodeAboutAServerThatSeemsRemoved(t *testing.T) {
+	t.Parallel()
+	n := newSeemsRemoved(t, false)
+	n.other.answer("sys/storage/raft/autopilot/state", threeAlive())
+
+	if asking, why := n.counted(t.Context(), nil); asking == nil {
+		t.Errorf("the quorum does not count on a healthy voter: %s", why)
+	}
+}
+
+// A recovery refuses to leave out a member that runs.
+func TestSearchCountsAMemberThatSeemsRemovedAsRunning(t *testing.T) {
+	t.Parallel()
+	n := newSeemsRemoved(t, false)
+	n.other.answer("sys/health", removedHealth(false, false))
+	n.other.answer("sys/leader", object{})
+	n.Identity.APIAddr = n.other.url // The members' APIs have this port.
+	host, _, _ := net.SplitHostPort(strings.TrimPrefix(n.other.url, "https://"))
+	members := []string{net.JoinHostPort(host, "8201")}
+
+	if _, running := n.ActiveNode(t.Context(), members); !slices.Equal(running, members) {
+		t.Errorf("the running members are %q", running)
+	}
+}
