@@ -51,6 +51,7 @@ var errServesAgain = errors.New("the local server serves again")
 // leave first.
 func (j *Joiner) removeAbsent(ctx context.Context, clusterID string, members []string, how Retirement) error {
 	d := j.departure(how.Done)
+	d.Tolerate = false // A cluster of three has no tolerance left while this node is absent. See [quorum.State.SafeToDestroy].
 	d.StepDown = func(context.Context) error { return quorum.UnsafeError("this node has become the active node") }
 	var serves bool
 	err := j.retryFor(ctx, how.Wait, how.Waiting, func() error {

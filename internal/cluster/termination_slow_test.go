@@ -22,7 +22,8 @@ func TestTerminationOfASealedMemberRemovesItsPeer(t *testing.T) {
 		if condition := j.LocalState(t.Context()).Condition; condition != Sealed && condition != AwaitsKeys {
 			t.Fatalf("the server is %s", condition)
 		}
-		if err := j.RetireForTermination(t.Context(), now(func(string) {})); err != nil {
+		w.tolerates(active, 0) // Autopilot calls a silent member healthy for some seconds.
+		if err := j.RetireForTermination(t.Context(), now(func(did string) { t.Log(did) })); err != nil {
 			t.Fatal(err)
 		}
 		if _, listed := w.raft(w.active())[sealed.id]; listed || !j.isRetired(t) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -80,12 +81,17 @@ func TestTerminationHoldsAMachineWhoseServerHasComeBack(t *testing.T) {
 	}
 }
 
-func TestSealedNodeLeavesThroughTheNextActiveNode(t *testing.T) {
+// waysOfASealedNode returns the ways in which a node leaves through another server.
+func waysOfASealedNode(t *testing.T) map[string]func(*Joiner) error {
 	how := Retirement{Wait: 3 * time.Second, Done: func(string) {}}
-	for name, leave := range map[string]func(*Joiner) error{
+	return map[string]func(*Joiner) error{
 		"termination": func(j *Joiner) error { return j.RetireForTermination(t.Context(), how) },
 		"reset":       func(j *Joiner) error { return j.Quit(t.Context(), nil, how) },
-	} {
+	}
+}
+
+func TestSealedNodeLeavesThroughTheNextActiveNode(t *testing.T) {
+	for name, leave := range waysOfASealedNode(t) {
 		t.Run(name, func(t *testing.T) {
 			own, first, id := pair(t)
 			_, next, other := pair(t)
@@ -103,6 +109,30 @@ func TestSealedNodeLeavesThroughTheNextActiveNode(t *testing.T) {
 			err := leave(sealedMember(t, own, id))
 			if asked := next.count("sys/storage/raft/configuration"); err != nil || asked != 1 {
 				t.Errorf("got %v after %d requests to the next active node", err, asked)
+			}
+		})
+	}
+}
+
+// A cluster of three with a dead member tolerates no failure, and the removal of that member is the repair.
+func TestDeadMemberOfThreeCanLeave(t *testing.T) {
+	for name, leave := range waysOfASealedNode(t) {
+		t.Run(name, func(t *testing.T) {
+			own, leader, id := pair(t)
+			alive := threeAlive()
+			leader.answers["sys/storage/raft/autopilot/state"] = func() object {
+				servers := alive()["data"].(object)["servers"].(object)
+				servers["node-1"] = object{"healthy": false, "last_contact": "1m"}
+				return object{"data": object{"failure_tolerance": 0, "servers": servers}}
+			}
+			leader.answers["sys/storage/raft/configuration"] = voters("node-1", "b", "c")
+			leader.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+			leader.answers["sys/storage/raft/remove-peer"] = object{}
+
+			err := leave(sealedMember(t, own, id))
+
+			if removals := leader.count("sys/storage/raft/remove-peer"); err != nil || removals != 1 {
+				t.Errorf("got %v after %d removals", err, removals)
 			}
 		})
 	}

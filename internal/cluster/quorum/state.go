@@ -62,7 +62,7 @@ func (s State) first(matches func(Member) bool) (Member, bool) {
 }
 
 // SafeToRemove returns an [UnsafeError] if the cluster cannot lose the member id in this state. The remaining voters need a healthy quorum of their
-// own. With tolerate, the cluster must also be able to survive one failure now; that is not asked for a member that is down already.
+// own. With tolerate, the cluster must also be able to survive one failure now, which is too much to ask for a member that is down already.
 //
 // A state that autopilot has reported is good enough for a refusal, but not for acting: see [Removal.Run].
 func (s State) SafeToRemove(id string, tolerate bool) error {
