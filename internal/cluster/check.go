@@ -113,7 +113,7 @@ func (s serverState) compare(own expectation) *problem {
 	case !s.initialized:
 		return notInitialized
 	case s.removed:
-		return &problem{"was removed from its cluster", "remove it from node.hcl or DNS", true}
+		return &problem{"was removed from its cluster", "if it still says so when the cluster has an active node, remove it from node.hcl or DNS", true}
 	case s.migration:
 		return &problem{"is changing its seal", "finish the change before you add a node (see imagebuild help change-seal)", false}
 	case s.sealed:

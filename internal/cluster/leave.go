@@ -94,14 +94,17 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return nil
 	}
 	own, err := readState(ctx, j.server)
+	removed, unconfirmed := j.isRemoved(ctx, own)
 	switch {
 	case err != nil && j.wasRemoved(ctx):
 		return j.markRetired(how.Done, "it had been removed from the cluster")
 	case err != nil:
 		return failed("start the server, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server does not respond: %s", vault.Reason(err))
-	case j.isRemoved(ctx, own):
+	case removed, unconfirmed != nil && how.RiskQuorum:
 		// The last attempt was interrupted between the removal and the mark.
 		return j.markRetired(how.Done, "it had been removed from the cluster")
+	case unconfirmed != nil:
+		return unconfirmed
 	case !own.initialized || own.sealed:
 		return failed("unseal it, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server is not an unsealed member")
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/vault"
@@ -58,22 +59,42 @@ func (j *Joiner) leaderLists(ctx context.Context, own serverState) (listed, know
 	return slices.ContainsFunc(members, func(m vault.RaftServer) bool { return m.ID == j.Identity.NodeID }), err == nil
 }
 
-// isRemoved reports whether the server's report of its removal can be believed: the active node does not list this node. A node that
-// has no token to ask with believes it if the cluster has an active node, so that at least no election depends on it.
-func (j *Joiner) isRemoved(ctx context.Context, own serverState) bool {
+// isRemoved reports whether the server says that it was removed, and the cluster agrees. It returns an error if the cluster cannot
+// be asked. A node that gets no token believes its server if there is an active node, because then no election depends on it.
+func (j *Joiner) isRemoved(ctx context.Context, own serverState) (bool, error) {
 	if !own.removed {
-		return false
+		return false, nil
+	}
+	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
+	if err != nil {
+		return false, unconfirmedRemoval(err)
+	}
+	active := j.activeOf(ctx, clusterID, nil)
+	if active == nil {
+		return false, unconfirmedRemoval(errors.New("none was found"))
 	}
 	if !j.Session.Possible() {
-		return len(j.actives(ctx, nil)) > 0
+		return true, nil
 	}
-	listed, known := j.leaderLists(ctx, own)
-	return known && !listed
+	listed, err := j.listedBy(ctx, active)
+	if err != nil && (j.Session.HasToken() || ctx.Err() != nil) {
+		return false, unconfirmedRemoval(err)
+	}
+	return !slices.Contains(listed, j.Identity.NodeID), nil
 }
 
-// isRemovedSince is [Joiner.isRemoved] after this node has requested its own removal. A report that is newer than the request needs
-// no confirmation. before is the server's state at the request, and zero if there has been none.
+func unconfirmedRemoval(cause error) *Refusal {
+	return failed("try again when this node reaches an active node through its join block; "+
+		"if you know that its peer is gone, hostcheck leave --retire --risk-quorum marks the node as retired",
+		"the server reports that it was removed, which may be wrong, and no active node confirms it: %v", cause)
+}
+
+// isRemovedSince reports whether this node's own request has removed it. A report that is newer than the request needs no
+// confirmation. before is the server's state at the request, and zero if there has been none.
 func (j *Joiner) isRemovedSince(ctx context.Context, before, now serverState) bool {
-	isNews := before.initialized && !before.reportsRemoved
-	return now.removed && isNews || j.isRemoved(ctx, now)
+	if now.removed && before.initialized && !before.reportsRemoved {
+		return true
+	}
+	removed, _ := j.isRemoved(ctx, now)
+	return removed
 }

@@ -91,19 +91,38 @@ func TestNodeThatSeemsRemovedIsKeptWithoutAnActiveNode(t *testing.T) {
 func TestRemovedNodeIsGivenUpIfTheClusterGoesOn(t *testing.T) {
 	t.Parallel()
 	for way, givesUp := range giveUp {
-		for login, hasToken := range map[string]bool{"with a token": true, "without a token": false} {
-			t.Run(way+"/"+login, func(t *testing.T) {
+		for name, change := range map[string]func(seemsRemoved){
+			"unsealed":        func(seemsRemoved) {},
+			"sealed":          func(n seemsRemoved) { n.own.answer("sys/health", removedHealth(true, false)) },
+			"without a token": func(n seemsRemoved) { n.Session = NewSession(reference.Secret{}, nil, nil) },
+			"after an upgrade": func(n seemsRemoved) {
+				newer := fakeHealth(true, false)
+				newer["version"] = "2.0.1"
+				n.other.answer("sys/health", newer)
+			},
+		} {
+			t.Run(way+"/"+name, func(t *testing.T) {
 				n := newSeemsRemoved(t, false)
 				n.other.answer("sys/storage/raft/configuration", voters("b", "c"))
-				if !hasToken {
-					n.Session = NewSession(reference.Secret{}, nil, nil)
-				}
+				change(n)
 
 				if !givesUp(t, t.Context(), n.Joiner) {
 					t.Error("the node was kept")
 				}
 			})
 		}
+	}
+}
+
+func TestUnconfirmedRemovalIsExplainedAndCanBeOverruled(t *testing.T) {
+	t.Parallel()
+	n := newSeemsRemoved(t, true)
+	n.Identity.Join.Leaders = nil
+
+	expectRefusal(t, n.Retire(t.Context(), now(func(string) {})), ByJoin, false, "no active node confirms")
+
+	if err := n.Retire(t.Context(), anyway(func(string) {})); err != nil || !n.isRetired(t) {
+		t.Errorf("got %v and retired %t", err, n.isRetired(t))
 	}
 }
 

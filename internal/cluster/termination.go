@@ -14,7 +14,8 @@ import (
 func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error {
 	how.Wait = j.Limits.Listed
 	own, down := readState(ctx, j.server)
-	if own.initialized && !own.sealed || j.isRemoved(ctx, own) || j.notRetired() != nil {
+	removed, _ := j.isRemoved(ctx, own)
+	if own.initialized && !own.sealed && !own.removed || removed || j.notRetired() != nil {
 		return j.Retire(ctx, how)
 	}
 	clusterID, wasMember, err := FormerMember(j.StateDir, j.Identity.NodeID)
@@ -55,6 +56,8 @@ func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error
 		return nil
 	case active != nil:
 		return err // it has only just joined
+	case own.removed:
+		return failed(heldHint, "the local server reports that it was removed, which may be wrong; %v", ErrAlone)
 	case down != nil:
 		return failed(heldHint, "the local server does not respond: %s; %v", vault.Reason(down), ErrAlone)
 	}

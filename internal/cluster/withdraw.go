@@ -17,11 +17,14 @@ const withdrawWait = 20 * time.Second
 // all members are sealed, and a fault that they share must not stop them all.
 func (j *Joiner) Withdraw(ctx context.Context, done func(string), stop func(context.Context) error) error {
 	own, err := readState(ctx, j.server)
+	removed, unconfirmed := j.isRemoved(ctx, own)
 	switch {
 	case err != nil:
 		return failed("check the server's log", "the local server does not respond: %s", vault.Reason(err))
-	case !own.initialized || j.isRemoved(ctx, own):
+	case removed || !own.initialized:
 		return stop(ctx)
+	case unconfirmed != nil && !own.sealed:
+		return unconfirmed
 	case own.migration:
 		return &Refusal{Kind: ByQuorum, Reason: "the seal is being changed, and the cluster needs every member for that",
 			hint: "finish the change first (see imagebuild help change-seal)"}
