@@ -24,6 +24,9 @@ func (a *API) auditDevicesInUse(ctx context.Context) ([]AuditDevice, error) {
 	return devices, nil
 }
 
+// auditUseTimeout is for up to three pages of metrics.
+const auditUseTimeout = 3 * apiTimeout
+
 // auditUse holds only while the server stays active, because it opens its devices anew each time.
 type auditUse struct {
 	activeSince string
@@ -40,7 +43,7 @@ func (a *API) unusedAuditDevices(ctx context.Context, listed []AuditDevice) ([]s
 		a.answers.forget(question)
 	}
 	use, err := spared(question, func(a *API, ctx context.Context) (auditUse, error) {
-		ctx, cancel := context.WithTimeout(ctx, apiTimeout)
+		ctx, cancel := context.WithTimeout(ctx, auditUseTimeout)
 		defer cancel()
 		table := auditdevice.Table{}
 		for _, d := range listed {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -53,4 +54,25 @@ func TestUnusedAuditDeviceIsReportedOnlyForThePresentTerm(t *testing.T) {
 	require(`"is_self":false`, false, 0)
 	opened.Store(true)
 	require(`"is_self":true,"active_time":"second"`, false, 2)
+}
+
+// An emulated node takes seconds for one page of metrics, and the check reads several.
+func TestUnusedAuditDeviceIsFoundOnASlowServer(t *testing.T) {
+	t.Parallel()
+	a := newAgent(t)
+	var pages atomic.Int64
+	a.onRequest = func(path string) {
+		if path != "sys/metrics" {
+			return
+		}
+		time.Sleep(2 * time.Second)
+		a.answer(path, fmt.Sprintf("v_audit_log_request_count %d\nv_audit_file__log_request_count %[1]d\n", pages.Add(1)))
+	}
+	a.answer("sys/audit", `{"data":{"file/":{"type":"file"},"syslog/":{"type":"syslog"}}}`)
+
+	syslog := must.Get(a.open().AuditDevices(t.Context()))[1]
+
+	if !syslog.Unused || syslog.UseError != "" {
+		t.Errorf("got %+v", syslog)
+	}
 }
