@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-
-	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // removed returns a refusal if this node was removed from its cluster. It returns nil if the server's report may be outdated (see vault.Removed):
@@ -51,12 +49,8 @@ func (j *Joiner) leaderLists(ctx context.Context, own serverState) (listed, know
 	if leader == nil {
 		return false, false
 	}
-	client := j.clientOf(leader)
-	if err := j.Session.Keep(ctx, client); err != nil && !j.Session.HasToken() {
-		return false, false
-	}
-	members, err := client.RaftConfiguration(ctx, j.Session.Reveal())
-	return slices.ContainsFunc(members, func(m vault.RaftServer) bool { return m.ID == j.Identity.NodeID }), err == nil
+	ids, err := j.listedBy(ctx, leader)
+	return slices.Contains(ids, j.Identity.NodeID), err == nil
 }
 
 // isRemoved reports whether the server says that it was removed, and the cluster agrees. It returns an error if the cluster cannot
