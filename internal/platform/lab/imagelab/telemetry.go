@@ -149,14 +149,25 @@ const (
 	pollInterval = 500 * time.Millisecond
 	// settle is how long a server may take to open its ports and lock its memory before a failure at stage run is final.
 	settle = 30 * time.Second
-	// settleUnknown is the same for a check that has not finished. An emulated node needs 15 s on an idle host for the
+	// settleUnknown is the same for a check that has not finished, at any stage. An emulated node needs 15 s on an idle host for the
 	// digest of a complete Vault of 400 MB, and a check times out after 20 s; the digest then arrives in a later report.
 	settleUnknown = 3 * time.Minute
 )
 
+// timeToSettle returns how long a stage must have lasted for the verdict of a report to be final.
+func timeToSettle(document *report.Document) time.Duration {
+	switch {
+	case document.Verdict == check.Unknown:
+		return settleUnknown
+	case document.Verdict == check.Pass, document.Stage < control.StageRun:
+		return 0
+	}
+	return settle
+}
+
 // AwaitVerdict waits until the verdict is final: the node has checked the running server, or has checked the boot and keeps the server down.
 func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, body []byte, err error) {
-	var running time.Time // when stage run was first seen
+	firstSeen := map[control.Stage]time.Time{}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// A handshake and a whole report for each poll would take the emulated processor from the server that is starting.
@@ -170,20 +181,13 @@ func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, bod
 				cancel(failure)
 			}
 			return err
-		case document.Stage < control.StageRun && document.Verdict != check.Pass,
-			document.Stage >= control.StageRun && document.Verdict == check.Pass:
-			return nil
-		case document.Stage < control.StageRun:
+		case document.Stage < control.StageRun && document.Verdict == check.Pass:
 			return errors.New("the gate is open, and the server has not been checked yet")
 		}
-		if running.IsZero() {
-			running = time.Now()
+		if firstSeen[document.Stage].IsZero() {
+			firstSeen[document.Stage] = time.Now()
 		}
-		patience := settle
-		if document.Verdict == check.Unknown {
-			patience = settleUnknown
-		}
-		if time.Since(running) > patience {
+		if time.Since(firstSeen[document.Stage]) >= timeToSettle(document) {
 			return nil
 		}
 		return fmt.Errorf("the verdict at stage %s is %s", document.Stage, document.Verdict)

@@ -62,10 +62,10 @@ func TestAwaitVerdict(t *testing.T) {
 		answers []string
 		want    string // stage and verdict
 	}{
-		"open gate, then the server is checked": {[]string{"", answer("boot", check.Pass), answer("run", check.Pass)}, "run pass"},
-		"the server needs a moment":             {[]string{answer("run", check.Fail), answer("run", check.Unknown), answer("run", check.Pass)}, "run pass"},
-		"closed gate":                           {[]string{"", answer("boot", check.Fail)}, "boot fail"},
-		"the gate could not tell":               {[]string{answer("boot", check.Unknown)}, "boot unknown"},
+		"open gate, then the server is checked":   {[]string{"", answer("boot", check.Pass), answer("run", check.Pass)}, "run pass"},
+		"the server needs a moment":               {[]string{answer("run", check.Fail), answer("run", check.Unknown), answer("run", check.Pass)}, "run pass"},
+		"closed gate":                             {[]string{"", answer("boot", check.Fail)}, "boot fail"},
+		"a check is late while the server starts": {[]string{answer("boot", check.Unknown), answer("run", check.Pass)}, "run pass"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
