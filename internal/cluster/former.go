@@ -43,3 +43,14 @@ func Forget(stateDir, clusterID string) error {
 	}
 	return atomicfile.SyncDirectory(stateDir)
 }
+
+// noteJoined puts the id of the cluster that a node has joined into the mark of its reset, if it has one. That mark
+// identifies the cluster until the node is ready, which may take its key holders days.
+func (m marks) noteJoined(clusterID string) error {
+	former, err := m.read(formerMark)
+	if err != nil || former == nil || clusterID == "" {
+		return err
+	}
+	former.Cluster = clusterID
+	return m.write(formerMark, *former)
+}

@@ -48,6 +48,9 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 	err = j.server.Write(limited, "sys/storage/raft/join", nil, request, nil)
 	if err == nil {
 		j.Log.InfoContext(ctx, "the server has joined", "leader", p.leader.address, "non_voter", p.nonVoter)
+		if err := j.marks.noteJoined(p.leader.state.clusterID); err != nil {
+			j.Log.WarnContext(ctx, "cannot update the mark of this node's reset", "error", err)
+		}
 		return Unseal, nil
 	}
 	refusal := explainJoin(vault.Reason(err))

@@ -100,9 +100,12 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return j.markRetired(how.Done, "it had been removed from the cluster")
 	case err != nil:
 		return failed("start the server, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server does not respond: %s", vault.Reason(err))
-	case removed, unconfirmed != nil && how.RiskQuorum:
+	case removed:
 		// The last attempt was interrupted between the removal and the mark.
 		return j.markRetired(how.Done, "it had been removed from the cluster")
+	case unconfirmed != nil && how.RiskQuorum:
+		how.Done("ignored: no active node confirms the removal, so the cluster may still list the peer " + j.Identity.NodeID)
+		return j.markRetired(how.Done, "its server reported that it had been removed from the cluster")
 	case unconfirmed != nil:
 		return unconfirmed
 	case !own.initialized || own.sealed:
@@ -171,11 +174,9 @@ func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Removal, requested *se
 		*requested = own
 		return j.removeSelf(ctx, own)
 	})
-	if err != nil && requested.initialized {
-		// Vault 1.21 hangs for good if it learns of its removal while it forwards a request. The other members know the result.
-		if listed, known := j.leaderLists(ctx, *requested); known && !listed {
-			return nil
-		}
+	// Vault 1.21 hangs for good if it learns of its removal while it forwards a request. The other members know the result.
+	if err != nil && requested.initialized && j.isUnlisted(ctx, *requested) {
+		return nil
 	}
 	return err
 }
@@ -185,8 +186,7 @@ func (j *Joiner) wasRemoved(ctx context.Context) bool {
 	if member, err := j.marks.read(memberMark); err != nil || member == nil {
 		return false
 	}
-	listed, known := j.leaderLists(ctx, serverState{})
-	return known && !listed
+	return j.isUnlisted(ctx, serverState{})
 }
 
 // lists reports whether the cluster still lists this node, or cannot be queried.

@@ -19,7 +19,7 @@ func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []str
 	if !j.Session.Possible() {
 		return nil, ErrNoToken
 	}
-	found, _ := j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
+	found, _ := j.firstLook(ctx, members)
 	actives := slices.DeleteFunc(onlyActive(found), func(c *checked) bool { return c.state.clusterID != clusterID })
 	return j.listedWithoutThisNode(ctx, actives)
 }

@@ -23,12 +23,6 @@ func onlyMember(id string) object {
 
 func loggedIn() object { return object{"auth": object{"client_token": "hvs.agent"}} }
 
-func healthOfOurCluster() object {
-	health := fakeHealth(true, false)
-	health["cluster_id"] = "ours"
-	return health
-}
-
 // late returns an answer that always takes some time.
 func late(delay time.Duration, answer object) func() object {
 	return func() object {
@@ -41,7 +35,7 @@ func late(delay time.Duration, answer object) func() object {
 func returning(t *testing.T) (*Joiner, *fake) {
 	own, recovered, id := pair(t)
 	own.answers["sys/health"] = http.StatusBadGateway
-	recovered.answers["sys/health"] = healthOfOurCluster()
+	recovered.answers["sys/health"] = healthOf("ours")
 	recovered.answers["auth/cert/login"] = loggedIn()
 	recovered.answers[membersPath] = onlyMember("b")
 	recovered.answers["sys/storage/raft/autopilot/state"] = threeAlive()
@@ -115,7 +109,7 @@ func frozenServer(t *testing.T) node.Leader {
 func TestSearchFindsAnActiveNodeThatAnswersLate(t *testing.T) {
 	t.Parallel()
 	j, busy := returning(t)
-	busy.answer("sys/health", late(searchTimeout+100*time.Millisecond, healthOfOurCluster()))
+	busy.answer("sys/health", late(searchTimeout+100*time.Millisecond, healthOf("ours")))
 
 	if active, _ := j.ActiveNode(t.Context(), nil); active == "" {
 		t.Error("the search has found no active node")

@@ -141,14 +141,18 @@ func (j *Joiner) promote(ctx context.Context, p *pass) (State, error) {
 	return Listed, wait.Sleep(ctx, wait.Jitter(j.Limits.Pace))
 }
 
-// markMember writes the member mark, without which lost data is not recognized later.
+// markMember writes the member mark, without which lost data is not recognized later. It keeps the cluster's id in the
+// mark current, because a restore changes it.
 func (j *Joiner) markMember(own serverState) {
+	current := mark{NodeID: j.Identity.NodeID, Cluster: own.clusterID, At: time.Now().UTC().Truncate(time.Second)}
 	old, err := j.marks.read(memberMark)
-	if err == nil && old != nil && old.NodeID == j.Identity.NodeID {
-		return
+	if err == nil && old != nil && old.NodeID == current.NodeID {
+		if current.Cluster == "" || current.Cluster == old.Cluster {
+			return
+		}
+		current.At = old.At
 	}
-	err = j.marks.write(memberMark, mark{NodeID: j.Identity.NodeID, Cluster: own.clusterID, At: time.Now().UTC().Truncate(time.Second)})
-	if err != nil {
+	if err := j.marks.write(memberMark, current); err != nil {
 		j.Log.Warn("cannot write the member mark", "error", err)
 	}
 }
@@ -167,6 +171,7 @@ func (j *Joiner) watch(ctx context.Context) {
 			misses = 0
 			j.update(func(s *Status) { s.Leader = own.leader })
 			j.noteSeal(own)
+			j.markMember(own)
 			if j.fitToServe(ctx, own) != nil {
 				return
 			}

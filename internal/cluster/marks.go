@@ -17,7 +17,7 @@ const DefaultStateDir = "/var/lib/hostcheck"
 
 // marks are files beside the node's id. They are no state, which the servers have:
 //   - retired: the node was removed from its cluster for good. Neither its id nor its data may be used again.
-//   - member: the node was a member. A server without data has lost them.
+//   - member: the node was a member of the cluster with this id. A server without data has lost them.
 //   - former: the node was reset. It has been a member under another id.
 type marks struct{ dir string }
 

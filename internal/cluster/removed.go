@@ -9,10 +9,10 @@ import (
 // removed returns a refusal if this node was removed from its cluster. It returns nil if the server's report may be outdated (see vault.Removed):
 // the active node lists this node, or it cannot be queried and a restart of the server has not been tried yet.
 func (j *Joiner) removed(ctx context.Context, p *pass, own serverState) error {
-	listed, known := j.leaderLists(ctx, own)
+	listed, err := j.clusterLists(ctx, own)
 	const reason = "this node was removed from its cluster"
 	const hint = resetHint + ": a removed id cannot join again (see imagebuild help reset-node)"
-	if known && !listed {
+	if err == nil && !listed {
 		return refuse(hint, reason)
 	}
 	if !listed && !j.mayRestart(own) {
@@ -34,47 +34,41 @@ func (j *Joiner) mayRestart(own serverState) bool {
 // slowReplay is the upstream bug by which a server reports a removal that never happened.
 const slowReplay = "hashicorp/vault#32099"
 
-// leaderLists reports whether the active node lists this node; known is false if it cannot be queried.
-func (j *Joiner) leaderLists(ctx context.Context, own serverState) (listed, known bool) {
-	if !j.Session.Possible() {
-		return false, false
-	}
+// clusterLists reports whether the active node of this node's cluster lists this node. own is the last state of the
+// local server, which may hang by now.
+func (j *Joiner) clusterLists(ctx context.Context, own serverState) (listed bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	candidates, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
-	if own.leader != "" {
-		candidates = append(candidates, candidate{own.leader, j.Identity.Join.ServerName, j.Identity.CA})
+	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
+	if err != nil {
+		return false, err
 	}
-	leader, _ := choose(ctx, j.Identity, candidates, j.expected(own))
-	if leader == nil {
-		return false, false
+	active := j.activeOf(ctx, clusterID, []string{own.leader})
+	if active == nil {
+		return false, errors.New("none was found")
 	}
-	ids, err := j.listedBy(ctx, leader)
-	return slices.Contains(ids, j.Identity.NodeID), err == nil
+	ids, err := j.listedBy(ctx, active)
+	return slices.Contains(ids, j.Identity.NodeID), err
+}
+
+// isUnlisted reports whether the active node of this node's cluster has answered, and does not list this node.
+func (j *Joiner) isUnlisted(ctx context.Context, own serverState) bool {
+	listed, err := j.clusterLists(ctx, own)
+	return err == nil && !listed
 }
 
 // isRemoved reports whether the server says that it was removed, and the cluster agrees. It returns an error if the cluster cannot
-// be asked. A node that gets no token believes its server if there is an active node, because then no election depends on it.
+// be asked. A node that may not ask believes its server if there is an active node, because then no election depends on it.
 func (j *Joiner) isRemoved(ctx context.Context, own serverState) (bool, error) {
 	if !own.removed {
 		return false, nil
 	}
-	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
-	if err != nil {
+	listed, err := j.clusterLists(ctx, own)
+	mayNotAsk := errors.Is(err, ErrNoToken) || errors.As(err, new(deniedLoginError))
+	if err != nil && !mayNotAsk {
 		return false, unconfirmedRemoval(err)
 	}
-	active := j.activeOf(ctx, clusterID, nil)
-	if active == nil {
-		return false, unconfirmedRemoval(errors.New("none was found"))
-	}
-	if !j.Session.Possible() {
-		return true, nil
-	}
-	listed, err := j.listedBy(ctx, active)
-	if err != nil && (j.Session.HasToken() || ctx.Err() != nil) {
-		return false, unconfirmedRemoval(err)
-	}
-	return !slices.Contains(listed, j.Identity.NodeID), nil
+	return !listed, nil
 }
 
 func unconfirmedRemoval(cause error) *Refusal {

@@ -10,7 +10,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // seemsRemoved is a member whose server reports that it was removed, and the other member of its join block.
@@ -121,8 +124,12 @@ func TestUnconfirmedRemovalIsExplainedAndCanBeOverruled(t *testing.T) {
 
 	expectRefusal(t, n.Retire(t.Context(), now(func(string) {})), ByJoin, false, "no active node confirms")
 
-	if err := n.Retire(t.Context(), anyway(func(string) {})); err != nil || !n.isRetired(t) {
+	var steps []string
+	if err := n.Retire(t.Context(), anyway(func(did string) { steps = append(steps, did) })); err != nil || !n.isRetired(t) {
 		t.Errorf("got %v and retired %t", err, n.isRetired(t))
+	}
+	if said := strings.Join(steps, "\n"); !strings.Contains(said, "may still list the peer node-1") {
+		t.Errorf("nothing says that the peer may be left:\n%s", said)
 	}
 }
 
@@ -176,4 +183,86 @@ func TestSearchCountsAMemberThatSeemsRemovedAsRunning(t *testing.T) {
 	if _, running := n.ActiveNode(t.Context(), members); !slices.Equal(running, members) {
 		t.Errorf("the running members are %q", running)
 	}
+}
+
+// The join, and a retirement beside a server that hangs, take the same witnesses as any other retirement.
+func TestOnlyTheActiveNodeOfItsOwnClusterConfirmsARemoval(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		change   func(*testing.T, seemsRemoved)
+		confirms bool
+	}{
+		"it has been upgraded": {func(_ *testing.T, n seemsRemoved) {
+			newer := healthOf("ours")
+			newer["version"] = "2.0.1"
+			n.other.answer("sys/health", newer)
+		}, true},
+		"only a standby names it": {func(t *testing.T, n seemsRemoved) {
+			joinThroughStandby(t, n.Joiner, object{"leader_address": n.other.url})
+		}, true},
+		"it is of another cluster": {func(_ *testing.T, n seemsRemoved) {
+			n.other.answer("sys/health", healthOf("theirs"))
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := newSeemsRemoved(t, true)
+			must.Do(n.marks.write(memberMark, mark{NodeID: "node-1", Cluster: "ours", At: time.Now()}))
+			n.other.answer("sys/health", healthOf("ours"))
+			n.other.answer("sys/storage/raft/configuration", voters("b", "c"))
+			c.change(t, n)
+
+			refusal := asRefusal(n.Once(t.Context()))
+			if (refusal.Reason == "this node was removed from its cluster") != c.confirms {
+				t.Errorf("the join reports: %v", refusal)
+			}
+			if removed, err := n.isRemoved(t.Context(), serverState{removed: true}); removed != c.confirms {
+				t.Errorf("removed is %t: %v", removed, err)
+			}
+			n.own.answer("sys/health", http.StatusInternalServerError)
+			if err := n.Retire(t.Context(), now(func(string) {})); n.isRetired(t) != c.confirms {
+				t.Errorf("beside a server that hangs, retired is %t: %v", n.isRetired(t), err)
+			}
+		})
+	}
+}
+
+// A node that may not log in believes its server. A login that has merely failed is no such case.
+func TestOnlyARefusedLoginLetsTheServerDecideAboutItsRemoval(t *testing.T) {
+	t.Parallel()
+	for status, believes := range map[int]bool{
+		http.StatusBadRequest: true, http.StatusForbidden: true,
+		http.StatusTooManyRequests: false, http.StatusServiceUnavailable: false,
+	} {
+		t.Run(http.StatusText(status), func(t *testing.T) {
+			t.Parallel()
+			j, active := returning(t)
+			active.answer("auth/cert/login", status)
+
+			if removed, err := j.isRemoved(t.Context(), serverState{removed: true}); removed != believes {
+				t.Errorf("removed is %t: %v", removed, err)
+			}
+		})
+	}
+}
+
+// The members behind a load balancer all have its address, and a request to it may reach any of them.
+func TestSearchFindsTheActiveNodeBehindALoadBalancer(t *testing.T) {
+	t.Parallel()
+	j, active := returning(t)
+	_, port, _ := net.SplitHostPort(strings.TrimPrefix(active.url, "https://"))
+	j.Identity.APIAddr = "https://127.0.0.2:" + port
+	joinThroughStandby(t, j, object{"leader_address": j.Identity.APIAddr, "leader_cluster_address": "https://127.0.0.1:8201"})
+
+	if found := j.activeOf(t.Context(), "ours", nil); found == nil || found.address != active.url {
+		t.Errorf("found %+v, want %s", found, active.url)
+	}
+}
+
+// joinThroughStandby leaves only a new standby in the join block, whose entry alone has the CAs of the other members.
+func joinThroughStandby(t *testing.T, j *Joiner, leader object) {
+	ca := certtest.NewCA(t, certtest.Today())
+	standby := newFake(t, ca, object{"sys/health": healthOf("ours"), "sys/seal-status": object{"type": "transit"}, "sys/leader": leader})
+	j.Identity.Join.Leaders = []node.Leader{{Address: standby.url, CA: j.Identity.CA + string(ca.PEM)}}
+	j.Identity.CA = string(ca.PEM)
 }

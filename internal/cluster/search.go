@@ -28,8 +28,11 @@ func onlyActive(servers []*checked) []*checked {
 	return slices.DeleteFunc(slices.Clone(servers), func(c *checked) bool { return !c.state.active })
 }
 
-// apiOf returns the address of a member's API, which has the port of this node's, or "".
+// apiOf returns the URL of a member's API, or "". For a cluster address, it has the port of this node's API.
 func (j *Joiner) apiOf(member string) string {
+	if strings.HasPrefix(member, "https://") {
+		return member
+	}
 	api, invalid := url.Parse(j.Identity.APIAddr)
 	host, _, err := net.SplitHostPort(member)
 	if invalid != nil || err != nil {
@@ -38,13 +41,13 @@ func (j *Joiner) apiOf(member string) string {
 	return "https://" + strings.TrimSuffix(net.JoinHostPort(host, api.Port()), ":")
 }
 
-// search returns the initialized servers that respond, and do not report another cluster's name. members are cluster
-// addresses, as host:port, that are tried in addition to the join block.
+// search returns the initialized servers that respond, and do not report another cluster's name. members are tried in
+// addition to the join block. Each is a cluster address, as host:port, or the URL of an API.
 //
 // It also returns the candidates that accept a connection, but give no usable answer. Any of those may be active, so
 // they get a second, longer look unless another server is active.
 func (j *Joiner) search(ctx context.Context, members []string) (found, unclear []*checked) {
-	found, unclear = j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
+	found, unclear = j.firstLook(ctx, members)
 	if len(unclear) == 0 || len(onlyActive(found)) > 0 {
 		return found, unclear
 	}
@@ -75,24 +78,39 @@ func refresh(ctx context.Context, servers []*checked) {
 	probes.Wait()
 }
 
-// placesToSearch returns the addresses of the join block, of the last known active node, and of the members.
-func (j *Joiner) placesToSearch(ctx context.Context, members []string) []candidate {
-	candidates, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
-	add := func(address string) {
-		if !slices.ContainsFunc(candidates, func(c candidate) bool { return c.address == address }) {
-			c := candidate{address: address, serverName: j.Identity.Join.ServerName, ca: j.Identity.CA}
-			candidates = append(candidates, c)
-		}
-	}
-	if own, err := readState(ctx, j.server); err == nil && own.leader != "" {
-		add(own.leader)
+// firstLook probes the join block, the last known active node and the members. If none of them is active, it goes on to
+// the nodes that they name as active. Its results are those of [Joiner.search].
+func (j *Joiner) firstLook(ctx context.Context, members []string) (found, unclear []*checked) {
+	places, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
+	if own, err := readState(ctx, j.server); err == nil {
+		places = j.withPlace(places, own.leader, j.Identity.CA)
 	}
 	for _, member := range members[:min(len(members), maxCandidates)] {
-		if address := j.apiOf(member); address != "" {
-			add(address)
+		places = j.withPlace(places, j.apiOf(member), j.Identity.CA)
+	}
+	found, unclear = j.probe(ctx, places, searchTimeout)
+	if len(onlyActive(found)) > 0 {
+		return found, unclear
+	}
+
+	probed := len(places)
+	for _, standby := range found {
+		places = j.withPlace(places, standby.state.leader, standby.ca)
+		sharesAddress := standby.state.leader == strings.TrimSuffix(j.Identity.APIAddr, "/")
+		if sharesAddress { // A load balancer may lead to any member.
+			places = j.withPlace(places, j.apiOf(RaftAddress(standby.state.leaderCluster)), standby.ca)
 		}
 	}
-	return candidates
+	named, namedUnclear := j.probe(ctx, places[probed:], searchTimeout)
+	return append(found, named...), append(unclear, namedUnclear...)
+}
+
+// withPlace adds the address of an API, unless it is empty or among the places.
+func (j *Joiner) withPlace(places []candidate, address, ca string) []candidate {
+	if address == "" || slices.ContainsFunc(places, func(c candidate) bool { return c.address == address }) {
+		return places
+	}
+	return append(places, candidate{address: address, serverName: j.Identity.Join.ServerName, ca: ca})
 }
 
 // probe checks all candidates at once. Its results are those of [Joiner.search].

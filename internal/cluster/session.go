@@ -19,6 +19,9 @@ import (
 // ErrNoToken is the error of a node without a token and without a login.
 var ErrNoToken = errors.New("there is no agent token: neither the credential " + node.CredentialToken + " nor an auth block in node.hcl")
 
+// deniedLoginError is the error of a login that the cluster does not allow, so that waiting is of no use.
+type deniedLoginError struct{ error }
+
 // Session is the agent's token: a credential, or the result of a login with the node's TLS certificate. It
 // is renewed after a third of its TTL, and replaced by a new login when renewal fails. It is safe for concurrent use.
 type Session struct {
@@ -178,8 +181,11 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 	if err != nil {
 		s.wait = s.retryAt(err, loginInterval)
 		failure := fmt.Errorf("cannot log in by certificate at auth/%s as %s: %s", mount, auth.Role, vault.Reason(err))
-		if hasAnswered := vault.StatusCode(err) != 0; !hasAnswered {
+		switch vault.StatusCode(err) {
+		case 0:
 			return hints.With(failure, "check that the server runs, and that its machine is not overloaded")
+		case http.StatusBadRequest, http.StatusForbidden:
+			failure = deniedLoginError{failure}
 		}
 		return hints.With(failure, "the role has to exist, with the CA and the names of this node's certificate: see imagebuild help login-roles")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
@@ -53,11 +54,11 @@ func TestEmergencies(t *testing.T) {
 			t.Fatalf("docs/emergencies/%s has no subtest", file.Name())
 		}
 	}
-	cluster := startProd(t)
-	ok := t.Run("lab", func(t *testing.T) { cluster.in(t).useLab() })
+	prod := startProd(t)
+	ok := t.Run("lab", func(t *testing.T) { prod.in(t).useLab() })
 	for _, c := range emergencyCases {
 		ok = ok && t.Run(c.name, func(t *testing.T) { // A failure leaves the cluster broken.
-			e := cluster.in(t)
+			e := prod.in(t)
 			e.steps = readSteps(t, filepath.Join(pages, c.name+".md"))
 			c.play(e)
 			e.followToEnd()
@@ -127,6 +128,13 @@ func (e *emergency) requireRecovery() {
 	}
 	e.types("imagebuild up prod --dry-run; imagebuild status prod")
 	e.types(loginProd+"vault kv get -field=password secret/first", "example")
+	e.requireCurrentMarks()
+}
+
+// requireCurrentMarks requires that every member would recognize its cluster while its own server is down.
+func (e *emergency) requireCurrentMarks() {
+	e.repeats(loginProd + `id=$(vault status | awk '/^Cluster ID/ {print $3}'); test -n "$id"
+		for mark in prod/lab.state/prod-*` + cluster.DefaultStateDir + `/member; do cat "$mark"; grep -q "$id" "$mark"; done`)
 }
 
 // useLab runs the commands and the drill of the lab that no page needs.
