@@ -164,7 +164,8 @@ func (u *up) finishRevision(ctx context.Context, f observedState) error {
 	e := u.lease.get()
 	stored := e.storedHistory()
 	hasActed := len(u.done) > 0
-	isDue := hasActed || !stored.IsFinished() || len(stored.Undone(f.Settings, f.record.Revision)) > 0
+	wasRolledBack := f.record.Revision > e.Revision && !f.Settings.Equal(stored.Current.Settings)
+	isDue := hasActed || wasRolledBack || !stored.IsFinished() || len(stored.Undone(f.Settings, f.record.Revision)) > 0
 	anotherRunHasLock := e.Runner != "" && e.Runner != u.lease.runner
 	if isDue && anotherRunHasLock {
 		return nil

@@ -168,6 +168,19 @@ func TestIdleRunRestoresTheHistoryAndLeavesTheRecordAlone(t *testing.T) {
 	})
 }
 
+func TestIdleRunAfterARollBackOutdatesTheOlderCopiesAgain(t *testing.T) {
+	withTeam(t, func(s *team) {
+		backup := must.Get(newLease(s.Context(), s.cluster, func() {})).get()
+		s.removeCarol()
+		rolledBack := must.Get(newLease(s.Context(), s.cluster, func() {}))
+		must.NoError(s, rolledBack.key.Write(s.Context(), backup))
+
+		must.NoError(s, s.run(s.alice, "", nil))
+
+		requireError(s.T, s.reload(s.bob, firstVersion), "+ readers/carol.pub")
+	})
+}
+
 func TestGitTellsARevertFromAnOldCheckout(t *testing.T) {
 	for commands, isOutdated := range map[string]bool{
 		"checkout .": false,
