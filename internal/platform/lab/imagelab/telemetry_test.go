@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu/qemutest"
 )
@@ -83,6 +85,14 @@ func TestAwaitVerdict(t *testing.T) {
 				t.Errorf("the report was modified: %q", body)
 			}
 		})
+	}
+}
+
+func TestUnknownVerdictBecomesFinalAtEveryStage(t *testing.T) {
+	for _, stage := range []control.Stage{control.StageBoot, control.StageRun} {
+		if got := timeToSettle(&report.Document{Stage: stage, Verdict: check.Unknown}); got != settleUnknown {
+			t.Errorf("at stage %s after %s, want %s", stage, got, settleUnknown)
+		}
 	}
 }
 
