@@ -15,7 +15,9 @@ const lockHint = "enable the engine, vault secrets enable -path=strongroom -vers
 type activeNode struct{ j *Joiner }
 
 func (a activeNode) Read(ctx context.Context, path string, out any) error {
-	return forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Read(ctx, path, a.j.Session.Reveal(), out) })
+	err := forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Read(ctx, path, a.j.Session.Reveal(), out) })
+	a.j.Session.renewIfRefused(err)
+	return err
 }
 
 func (a activeNode) Write(ctx context.Context, path string, body, out any) error {

@@ -48,6 +48,7 @@ func (j *Joiner) listedBy(ctx context.Context, active *checked) (ids []string, _
 	}
 	listed, err := client.RaftConfiguration(ctx, j.Session.Reveal())
 	if err != nil {
+		j.Session.renewIfRefused(err)
 		return nil, fmt.Errorf("cannot list the members: %s", vault.Reason(err))
 	}
 	for _, m := range listed {

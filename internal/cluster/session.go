@@ -137,6 +137,13 @@ func (s *Session) RenewSoon() {
 	}
 }
 
+// renewIfRefused is RenewSoon if the result of a request with the token is a refusal.
+func (s *Session) renewIfRefused(result error) {
+	if s != nil && vault.StatusCode(result) == http.StatusForbidden {
+		s.RenewSoon()
+	}
+}
+
 // retryAt returns when to repeat a login or a renewal that has failed. Only refusals slow that down: they are in the audit log, and last until
 // somebody changes something.
 func (s *Session) retryAt(err error, usual time.Duration) time.Time {

@@ -67,3 +67,36 @@ func TestOnlyARefusedLoginBlamesTheRole(t *testing.T) {
 		}
 	}
 }
+
+// A roll-back of the cluster voids the token long before its renewal is due.
+func TestRefusedRequestLeadsToANewLogin(t *testing.T) {
+	t.Parallel()
+	for name, request := range map[string]func(context.Context, *Joiner) error{
+		"the members": func(ctx context.Context, j *Joiner) error {
+			_, err := j.through(j.activeOf(ctx, "ours", nil)).members(ctx)
+			return err
+		},
+		"the own peer": func(ctx context.Context, j *Joiner) error {
+			_, err := j.clusterLists(ctx, serverState{})
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j, active := returning(t)
+			active.answer("auth/cert/login", object{"auth": object{"client_token": "hvs.agent", "lease_duration": 3600, "renewable": true}})
+			active.answer("auth/token/renew-self", http.StatusForbidden)
+			active.answer(membersPath, http.StatusForbidden)
+
+			for range 2 {
+				if request(t.Context(), j) == nil {
+					t.Fatal("the request was not refused")
+				}
+			}
+
+			if logins := active.count("auth/cert/login"); logins != 2 {
+				t.Errorf("%d logins, want 2", logins)
+			}
+		})
+	}
+}
