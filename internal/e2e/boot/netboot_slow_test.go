@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // TestBootNetbootBIOS boots from the network without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
@@ -160,8 +161,13 @@ func TestBootNetbootForeignDisk(t *testing.T) {
 	before := digestOf(t, disk)
 	node := start(t, qemu.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: qemu.NewUUID(), Extra: []*qemu.Disk{disk}})
 	awaitShown(t, node, bootTimeout, "data disk: /dev/vda is not modified: it has data: ext4", "Dependency failed for vault.service")
-	if ports, err := node.Scan(t.Context(), []int{imagelab.PortAPI, imagelab.PortRaft}); err != nil || len(ports.Open) > 0 {
-		t.Errorf("open ports %+v, error %v: the server is running", ports, err)
+	var ports qemu.Ports
+	eventually.Succeeds(t, "a scan of the node", bootTimeout, func() (err error) { // Its network starts after that failure.
+		ports, err = node.Scan(t.Context(), []int{imagelab.PortAPI, imagelab.PortRaft})
+		return err
+	})
+	if len(ports.Open) > 0 {
+		t.Errorf("open ports %v: the server is running", ports.Open)
 	}
 	node.Close()
 	if after := digestOf(t, disk); after != before {
