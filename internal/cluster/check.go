@@ -245,7 +245,7 @@ func choose(ctx context.Context, id node.Identity, candidates []candidate, own e
 			}
 		}
 		switch {
-		case next.address == strings.TrimSuffix(id.APIAddr, "/") && next.address != standby.address:
+		case isOwnAPI(id, next.address) && next.address != standby.address:
 			// All members have one address, that of their load balancer: a standby forwards the request.
 			leader = standby
 		default:
@@ -265,6 +265,11 @@ func choose(ctx context.Context, id node.Identity, candidates []candidate, own e
 		}
 	}
 	return leader, all
+}
+
+// isOwnAPI reports whether an address is this node's api_addr. Behind a load balancer, all members can have the same.
+func isOwnAPI(id node.Identity, address string) bool {
+	return address == strings.TrimSuffix(id.APIAddr, "/")
 }
 
 // checkClusterPort connects to the port for replication and forwarded requests.

@@ -2,6 +2,10 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -79,5 +83,27 @@ func TestNodeThatWasResetKnowsTheClusterThatItHasJoined(t *testing.T) {
 
 	if clusterID, _, err := FormerMember(j.StateDir, id.NodeID); clusterID != "next" {
 		t.Errorf("the marks name the cluster %q: %v", clusterID, err)
+	}
+}
+
+func TestUnwritableMemberMarkIsReportedOnceAndWrittenLater(t *testing.T) {
+	t.Parallel()
+	j, _ := activeIn(t, "ours")
+	var log strings.Builder
+	j.Log = slog.New(slog.NewTextHandler(&log, nil))
+	obstacle := filepath.Join(j.marks.dir, memberMark, "file")
+	must.Do(os.MkdirAll(obstacle, 0o700))
+
+	for range 3 {
+		j.markMember(serverState{clusterID: "ours"})
+	}
+	must.Do(os.RemoveAll(filepath.Dir(obstacle)))
+	j.markMember(serverState{clusterID: "ours"})
+
+	if warnings := strings.Count(log.String(), "cannot write the member mark"); warnings != 1 {
+		t.Errorf("%d warnings, want 1", warnings)
+	}
+	if marked := j.markedCluster(); marked != "ours" {
+		t.Errorf("the mark names the cluster %q", marked)
 	}
 }

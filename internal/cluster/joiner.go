@@ -83,11 +83,12 @@ type Joiner struct {
 	marks  marks
 	retry  chan struct{}
 
-	state     State // of this pass
-	failedAt  State // in which the last pass failed
-	restarted bool  // the server, once
-	vote      awaitedVote
-	assessed  assessment
+	state      State // of this pass
+	failedAt   State // in which the last pass failed
+	restarted  bool  // the server, once
+	markFailed bool  // the last write of the member mark
+	vote       awaitedVote
+	assessed   assessment
 
 	auditRepair auditRepair
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -99,9 +98,7 @@ func (j *Joiner) checkConflict(ctx context.Context, p *pass) error {
 		return err
 	})
 	if err != nil {
-		if vault.StatusCode(err) == http.StatusForbidden {
-			j.Session.Forget()
-		}
+		j.Session.renewIfRefused(err)
 		if j.NonVoters {
 			return failed(tokenHint(err), "cannot list the members: %s", vault.Reason(err))
 		}

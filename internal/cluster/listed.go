@@ -73,8 +73,8 @@ func (j *Joiner) membership(ctx context.Context, p *pass) (next State, voter boo
 	}
 	members, err := j.server.RaftConfiguration(ctx, j.Session.Reveal())
 	if err != nil {
+		j.Session.renewIfRefused(err)
 		if vault.StatusCode(err) == http.StatusForbidden {
-			j.Session.Forget()
 			j.Log.WarnContext(ctx, "cannot confirm the membership: the token may not list the members", "error", vault.Reason(err))
 			return Ready, false, nil
 		}
@@ -152,9 +152,11 @@ func (j *Joiner) markMember(own serverState) {
 		}
 		current.At = old.At
 	}
-	if err := j.marks.write(memberMark, current); err != nil {
+	err = j.marks.write(memberMark, current)
+	if err != nil && !j.markFailed {
 		j.Log.Warn("cannot write the member mark", "error", err)
 	}
+	j.markFailed = err != nil
 }
 
 // watch returns when this node is not a healthy member any more.

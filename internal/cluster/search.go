@@ -96,8 +96,7 @@ func (j *Joiner) firstLook(ctx context.Context, members []string) (found, unclea
 	probed := len(places)
 	for _, standby := range found {
 		places = j.withPlace(places, standby.state.leader, standby.ca)
-		sharesAddress := standby.state.leader == strings.TrimSuffix(j.Identity.APIAddr, "/")
-		if sharesAddress { // A load balancer may lead to any member.
+		if isOwnAPI(j.Identity, standby.state.leader) { // A load balancer may lead to any member.
 			places = j.withPlace(places, j.apiOf(RaftAddress(standby.state.leaderCluster)), standby.ca)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -69,7 +68,7 @@ func Others(ctx context.Context, id node.Identity, resolver Resolver, discover D
 		switch {
 		case p.state.initialized: // whatever else is wrong with it
 			initialized = append(initialized, c.address)
-		case c.address == strings.TrimSuffix(id.APIAddr, "/"):
+		case isOwnAPI(id, c.address):
 			// This node, or a load balancer that has no healthy server yet.
 		case p.client != nil && p.state.seal != "":
 			// Uninitialized, as this one.

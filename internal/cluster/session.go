@@ -115,20 +115,14 @@ func (s *Session) Keep(ctx context.Context, client *vault.Client) error {
 	if err == nil && auth != nil && s.ttl < before*9/10 { // it is near its maximum TTL, and would expire between two calls
 		return s.login(ctx, client, *auth)
 	}
-	if err != nil && auth != nil && vault.StatusCode(err) == http.StatusForbidden { // revoked, or the cluster was restored
+	// The token was revoked, the cluster was restored, or the role's policies or the node's key have changed.
+	if auth != nil && isRefusal(err) {
 		return s.login(ctx, client, *auth)
 	}
 	return err
 }
 
-// Forget drops a token that the server refused, so that the next Keep logs in. A credential stays.
-func (s *Session) Forget() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.token = reference.Secret{}
-}
-
-// RenewSoon has the next Keep renew the token, after the server has refused a request with it. Keep logs in if the token was revoked.
+// RenewSoon has the next Keep renew the token, after the server has refused a request with it. Keep logs in if that is refused too.
 func (s *Session) RenewSoon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,7 +142,7 @@ func (s *Session) renewIfRefused(result error) {
 // somebody changes something.
 func (s *Session) retryAt(err error, usual time.Duration) time.Time {
 	now := s.Now()
-	if vault.StatusCode(err) == 0 || vault.NotForwarded(err) {
+	if !isRefusal(err) {
 		return now.Add(usual)
 	}
 	if s.refused.IsZero() {
@@ -156,6 +150,9 @@ func (s *Session) retryAt(err error, usual time.Duration) time.Time {
 	}
 	return now.Add(patience(now.Sub(s.refused), usual, longestInterval))
 }
+
+// isRefusal reports whether a login or a renewal has reached the active node, and failed there.
+func isRefusal(err error) bool { return vault.StatusCode(err) != 0 && !vault.NotForwarded(err) }
 
 // patience returns the interval between audited requests for something that has not happened for some time: a quarter of that time, within bounds.
 func patience(waited, least, most time.Duration) time.Duration {

@@ -62,8 +62,8 @@ func (s *Source) Open(ctx context.Context) (io.ReadCloser, error) {
 		return nil, err
 	}
 	archive, err := s.server.Open(ctx, vault.Request{Path: path, Token: s.session.Reveal()}, 0)
+	s.session.renewIfRefused(err)
 	if vault.StatusCode(err) == http.StatusForbidden {
-		s.session.Forget()
 		err = hints.With(err, hint)
 	}
 	return archive, err

@@ -49,13 +49,23 @@ func TestTokenIsReplacedBeforeItsMaximumTTL(t *testing.T) {
 	}
 }
 
-func TestRevokedTokenIsReplacedAfterARefusal(t *testing.T) {
-	s, _, keep := sessionAt(t, object{"auth/cert/login": []any{tokenFor("hvs.first", 3600), tokenFor("hvs.second", 3600)},
-		"auth/token/renew-self": http.StatusForbidden})
-	keep(time.Minute)
-	s.RenewSoon()
-	if keep(time.Second); string(s.Reveal()) != "hvs.second" {
-		t.Errorf("the token is %s", s.Reveal())
+// The server refuses a renewal with 403 if the token is revoked, and with 500 if the role's policies or the node's key have changed.
+func TestTokenThatCannotBeRenewedIsReplaced(t *testing.T) {
+	for status, want := range map[int]string{
+		http.StatusForbidden:           "hvs.second",
+		http.StatusInternalServerError: "hvs.second",
+		http.StatusServiceUnavailable:  "hvs.first",
+	} {
+		s, _, keep := sessionAt(t, object{
+			"auth/cert/login":       []any{tokenFor("hvs.first", 3600), tokenFor("hvs.second", 3600)},
+			"auth/token/renew-self": status,
+		})
+		keep(time.Minute)
+		s.RenewSoon()
+		keep(time.Second)
+		if got := string(s.Reveal()); got != want {
+			t.Errorf("after status %d the token is %s, want %s", status, got, want)
+		}
 	}
 }
 
