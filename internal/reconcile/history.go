@@ -22,6 +22,9 @@ func (e entry) storedHistory() revision.History {
 	return h
 }
 
+// isBehind reports whether the cluster has lost revisions that a directory knows, as it does in a restore.
+func (e entry) isBehind(record clusterdir.Record) bool { return e.Revision < record.Revision }
+
 // history requires the lease.
 func (u *up) history() revision.History {
 	return u.lease.get().storedHistory().Resolve(u.unsealer.lastView())
@@ -113,7 +116,13 @@ func (u *up) writeHistory(ctx context.Context, now version, planned string, adva
 func (u *up) historyWith(ctx context.Context, now version) (revision.History, error) {
 	e := u.lease.get()
 	h := u.history()
+	record, err := u.Dir.Record()
+	if err != nil {
+		return h, err
+	}
 	switch {
+	case e.isBehind(record): // Any setting may have changed in the revisions that are lost.
+		h.Base = record.Revision
 	case now.Settings.Equal(h.Current.Settings):
 		h.Attempt = nil
 		return h, nil
@@ -124,12 +133,8 @@ func (u *up) historyWith(ctx context.Context, now version) (revision.History, er
 		h.Base = h.Current.Number
 		return h, nil
 	}
-	record, err := u.Dir.Record()
-	if err != nil {
-		return h, err
-	}
 	next := revision.Revision{Time: time.Now().UTC(), Settings: now.Settings}
-	next.Number = max(e.Revision, record.Revision) + 1 // A restore takes the cluster's count back.
+	next.Number = max(e.Revision, record.Revision) + 1
 	next.Author, _ = u.Access.Person()
 	next.Origin, err = revision.NewOrigin(ctx, u.Dir)
 	return h.Begin(next, u.unsealer.lastView()), err
@@ -164,10 +169,10 @@ func (u *up) finishRevision(ctx context.Context, f observedState) error {
 	e := u.lease.get()
 	stored := e.storedHistory()
 	hasActed := len(u.done) > 0
-	wasRolledBack := f.record.Revision > e.Revision && !f.Settings.Equal(stored.Current.Settings)
+	wasRolledBack := e.isBehind(f.record)
 	isDue := hasActed || wasRolledBack || !stored.IsFinished() || len(stored.Undone(f.Settings, f.record.Revision)) > 0
 	anotherRunHasLock := e.Runner != "" && e.Runner != u.lease.runner
-	if isDue && anotherRunHasLock {
+	if isDue && anotherRunHasLock && !wasRolledBack { // A backup that up has taken contains its lock.
 		return nil
 	}
 	if isDue {

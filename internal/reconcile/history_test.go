@@ -168,16 +168,43 @@ func TestIdleRunRestoresTheHistoryAndLeavesTheRecordAlone(t *testing.T) {
 	})
 }
 
+// backUp returns the entry as a backup would contain it.
+func (s *team) backUp() entry { return must.Get(newLease(s.Context(), s.cluster, func() {})).get() }
+
+func (s *team) rollBack(backup entry) {
+	current := must.Get(newLease(s.Context(), s.cluster, func() {}))
+	must.NoError(s, current.key.Write(s.Context(), backup))
+}
+
 func TestIdleRunAfterARollBackOutdatesTheOlderCopiesAgain(t *testing.T) {
+	for name, runner := range map[string]string{"a scheduled backup": "", "a backup that up took under its lock": "an earlier run"} {
+		t.Run(name, func(t *testing.T) {
+			withTeam(t, func(s *team) {
+				backup := s.backUp()
+				backup.Runner = runner
+				s.removeCarol()
+				s.rollBack(backup)
+
+				must.NoError(s, s.run(s.alice, "", nil))
+
+				requireError(s.T, s.reload(s.bob, firstVersion), "+ readers/carol.pub")
+			})
+		})
+	}
+}
+
+func TestRollBackKeepsGuardingWhatWasAddedAndRemovedSinceTheBackup(t *testing.T) {
 	withTeam(t, func(s *team) {
-		backup := must.Get(newLease(s.Context(), s.cluster, func() {})).get()
-		s.removeCarol()
-		rolledBack := must.Get(newLease(s.Context(), s.cluster, func() {}))
-		must.NoError(s, rolledBack.key.Write(s.Context(), backup))
+		backup := s.backUp()
+		must.NoError(s, s.reload(s.alice, moreClients))
+		outdated := s.clone("dave")
+		must.NoError(s, s.reload(s.alice, firstVersion))
+		s.rollBack(backup)
 
 		must.NoError(s, s.run(s.alice, "", nil))
 
-		requireError(s.T, s.reload(s.bob, firstVersion), "+ readers/carol.pub")
+		requireError(s.T, s.reload(outdated, moreClients), "is outdated")
+		must.NoError(s, s.reload(s.alice, moreOften))
 	})
 }
 
