@@ -117,6 +117,9 @@ func (s *Session) Keep(ctx context.Context, client *vault.Client) error {
 	}
 	// The token was revoked, the cluster was restored, or the role's policies or the node's key have changed.
 	if auth != nil && isRefusal(err) {
+		if vault.StatusCode(err) == http.StatusForbidden {
+			s.token = reference.Secret{}
+		}
 		return s.login(ctx, client, *auth)
 	}
 	return err

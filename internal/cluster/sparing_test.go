@@ -69,6 +69,22 @@ func TestTokenThatCannotBeRenewedIsReplaced(t *testing.T) {
 	}
 }
 
+// Callers report the failure of a login only if there is no token.
+func TestOnlyARevokedTokenIsDroppedWhenTheLoginFails(t *testing.T) {
+	for status, keeps := range map[int]bool{http.StatusForbidden: false, http.StatusInternalServerError: true} {
+		s, _, keep := sessionAt(t, object{
+			"auth/cert/login":       []any{tokenFor("hvs.first", 3600), http.StatusBadRequest},
+			"auth/token/renew-self": status,
+		})
+		keep(time.Minute)
+		s.RenewSoon()
+		keep(time.Second)
+		if s.HasToken() != keeps {
+			t.Errorf("after status %d, HasToken is %t", status, s.HasToken())
+		}
+	}
+}
+
 func TestLastingNonVoterAsksOnceAMinute(t *testing.T) {
 	own, id := openBaoStandby(t)
 	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{{"node_id": "node-1", "address": "10.0.0.1:8201"}}}}}
