@@ -42,7 +42,29 @@ func (s *State) rekeyReasons() []string {
 	if bothAreKnown && s.roster.Threshold != present.Threshold {
 		reasons = append(reasons, fmt.Sprintf("The threshold of the key shares is %d, and %s says %d.", present.Threshold, clusterdir.ThresholdFile, s.roster.Threshold))
 	}
+	if s.wasRekeyUndone() {
+		reasons = append(reasons, "The cluster requires older key shares than those of the last rekey, as it does after the restore of an earlier backup.")
+	}
 	return reasons
+}
+
+// wasRekeyUndone reports whether enough holders have proven their shares of a rekey that the cluster's data lacks.
+func (s *State) wasRekeyUndone() bool {
+	present := s.present()
+	if s.Required.Digest == "" || len(present) == 0 {
+		return false
+	}
+	later := set(s.known.accepted()).where(func(c keyshares.Copy) bool {
+		// A former cluster of the same name may have left shares too.
+		return c.IsLaterThan(s.Required) && c.Made.After(present[0].Made)
+	})
+	for _, c := range later {
+		proven := later.where(func(other keyshares.Copy) bool { return other.InSetOf(c.Envelope) && !other.Proven.IsZero() })
+		if len(proven) > 0 && proven.countOwners() >= c.Threshold {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *State) moveCommand() string { return s.dir.Command("shares move", "--from", "OLD-KEY-FILE") }

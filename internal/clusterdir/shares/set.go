@@ -1,6 +1,7 @@
 package shares
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -33,6 +34,14 @@ func (all set) of(owner string) set {
 
 func (all set) forKey(key string) set {
 	return all.where(func(c keyshares.Copy) bool { return c.IsFor(key) })
+}
+
+func (all set) countOwners() int {
+	owners := map[string]bool{}
+	for _, c := range all {
+		owners[c.Owner()] = true
+	}
+	return len(owners)
 }
 
 // lastProven requires a set that is not empty.
@@ -122,6 +131,22 @@ func (s *State) Evidence(data raftdata.Keys) Evidence {
 		}
 	}
 	return e
+}
+
+// RestoreWarning says what it means for the holders if some data replaces the cluster's. It is empty if nothing changes.
+func (s *State) RestoreWarning(data raftdata.Keys) string {
+	e := s.Evidence(data)
+	if e.Current {
+		return ""
+	}
+	warning := "The archive requires other key shares than the cluster does now."
+	if data.Shamir {
+		warning += " ALL SERVERS SEAL THEMSELVES, and only those shares unseal them."
+	}
+	if e.Threshold == 0 {
+		return warning + " The directory contains none of them."
+	}
+	return fmt.Sprintf("%s Present holders have recently proven %d of them, and %d are needed.", warning, len(e.Proven), e.Threshold)
 }
 
 func (s *State) isCurrent(data raftdata.Keys) bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -133,6 +134,60 @@ func TestRekeyKeepsTheEarlierSetAndEndsTheWaitForALostKey(t *testing.T) {
 	}
 	if owners := s.state().view.Unfetched(); len(owners) > 0 {
 		t.Errorf("the nodes still wait for %v", owners)
+	}
+}
+
+// The same holders rekey because a share has leaked. A restore of an older backup makes that share valid again.
+func TestRekeyThatARestoreHasUndoneIsDueAgain(t *testing.T) {
+	s := newProvenSite(t)
+	first := s.required
+	s.makeShares("second")
+	s.fetch("alice", "bob", "carol")
+	s.up()
+	s.requireTasks()
+
+	s.required = first
+	s.requireTasks("older key shares")
+
+	s.makeShares("third")
+	s.fetch("alice", "bob", "carol")
+	s.up()
+	s.requireTasks()
+}
+
+func TestRekeyThatTooFewHaveProvenIsNotTakenForUndone(t *testing.T) {
+	s := newProvenSite(t)
+	first := s.required
+	s.makeShares("cancelled")
+	s.fetch("alice")
+	s.up()
+
+	s.required = first
+
+	if reasons := s.state().rekeyReasons(); len(reasons) > 0 {
+		t.Errorf("a rekey is due: %q", reasons)
+	}
+}
+
+func TestRestoreWarningCountsTheSharesOfTheArchive(t *testing.T) {
+	s := newProvenSite(t)
+	first := s.required
+	s.newKey("bob")
+	s.newKey("carol")
+	s.makeShares("second")
+	s.fetch("alice", "bob", "carol")
+	s.up()
+
+	for data, want := range map[raftdata.Keys]string{
+		first:                                 "SEAL THEMSELVES, and only those shares unseal them. Present holders have recently proven 1 of them, and 2 are needed.",
+		{Rekey: "unknown", Digest: "unknown"}: "does now. The directory contains none of them.",
+	} {
+		if got := s.state().RestoreWarning(data); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end with %q", got, want)
+		}
+	}
+	if got := s.state().RestoreWarning(s.required); got != "" {
+		t.Errorf("for the present shares: got %q", got)
 	}
 }
 
