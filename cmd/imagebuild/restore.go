@@ -13,7 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -85,6 +87,22 @@ func planRestore(archive string, p restore.Plan) commandline.Plan {
 	return plan
 }
 
+// warnOfOtherShares adds what the directory knows about the archive's key shares, if they are not the present ones.
+func warnOfOtherShares(c *cobra.Command, plan *commandline.Plan, m *snapshot.Manifest) {
+	cluster := clusterOf(c)
+	if cluster.dir == "" || m == nil {
+		return
+	}
+	view, err := cluster.observe()
+	if err != nil {
+		plan.Warn("The archive's key shares cannot be checked: %v", err)
+		return
+	}
+	if warning := shares.Read(cluster.run, view).RestoreWarning(m.Keys); warning != "" {
+		plan.Warn("%s", warning)
+	}
+}
+
 // check reports all errors of the command line at once.
 func (f *restoreFlags) check(c *cobra.Command, args []string) error {
 	var wrong []error
@@ -132,7 +150,11 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 			return nil
 		}
 	}
-	o.Confirm = func(p restore.Plan) error { return commandline.ConfirmPlan(c, planRestore(archive, p)) }
+	o.Confirm = func(p restore.Plan) error {
+		plan := planRestore(archive, p)
+		warnOfOtherShares(c, &plan, p.Manifest)
+		return commandline.ConfirmPlan(c, plan)
+	}
 	result, err := restore.Run(c.Context(), o)
 	if err != nil {
 		return err
@@ -156,6 +178,9 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 		c.Printf("the server has taken the snapshot and sealed itself: %s\nvault status must then show the cluster id %s\n", unsealNow, id)
 	default:
 		c.Printf("the server has taken the snapshot and sealed itself: %s\n", unsealNow)
+	}
+	if dir := clusterOf(c).dir; dir != "" {
+		c.Printf("next: %s, then check the data, then %s\n", dir.Command("up"), dir.Command("snapshot take"))
 	}
 	return nil
 }

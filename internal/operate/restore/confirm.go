@@ -92,8 +92,12 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 }
 
 func (r *run) unconfirmed(err error) error {
+	check := "run the command again, which reports a restore that has succeeded"
+	if keepsID := r.archive.clusterID() == r.before; keepsID {
+		check = "check the data, or a token that is newer than the archive: it is void once the restore has succeeded"
+	}
 	return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", err),
-		r.withAuditRemedy("if it has, it goes on by itself; run the command again, which reports a restore that has succeeded"))
+		r.withAuditRemedy("if it has, it goes on by itself; "+check))
 }
 
 // look asks the node that has received the archive, and then whichever node is active.
