@@ -240,7 +240,7 @@ func verifier() func(context.Context, control.Stage) error {
 }
 
 // patiently are the options of a command that ends after its verification. It waits for the digest of a large program,
-// which it would otherwise begin again each time, and for the search for keys on a slow disk, and says so.
+// which it would otherwise begin again each time, and for a search for secrets on a slow disk, and says so.
 func patiently() check.Options {
 	progress := func() int64 { return host.BytesHashed() + host.FilesSearched() }
 	return check.Options{Progress: progress, Slow: func(id string) {

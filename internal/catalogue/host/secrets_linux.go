@@ -25,6 +25,7 @@ func (r root) Secrets(path string) (FileSecrets, error) {
 		return FileSecrets{}, err
 	}
 	defer unix.Close(fd)
+	searched.Add(1)
 	found, err := FindSecrets(io.NewSectionReader(readerAt(fd), 0, 1<<62))
 	if err != nil {
 		return FileSecrets{}, &os.PathError{Op: "read", Path: path, Err: err}

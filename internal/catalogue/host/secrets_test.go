@@ -46,6 +46,20 @@ func TestSecretsOfAFileInATree(t *testing.T) {
 	}
 }
 
+func TestScanOfAFileCountsAsProgress(t *testing.T) {
+	dir := t.TempDir()
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "file"), []byte("text"), 0o600))
+	tree := must.Get(host.Tree(dir))
+	defer tree.Close()
+	before := host.FilesSearched()
+
+	must.Get(tree.Secrets("/file"))
+
+	if host.FilesSearched() == before {
+		t.Error("the file was not counted")
+	}
+}
+
 func TestTooLargeToLookThrough(t *testing.T) {
 	dir := t.TempDir()
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "large"), nil, 0o600))

@@ -14,5 +14,5 @@ func (NotRunning) ServerKeys(context.Context, keysearch.Scope) (keysearch.Result
 
 var searched atomic.Int64
 
-// FilesSearched returns how many files this process has opened in its searches for a server's keys.
+// FilesSearched returns how many files this process has opened in its searches for a server's keys and for leaked secrets.
 func FilesSearched() int64 { return searched.Load() }

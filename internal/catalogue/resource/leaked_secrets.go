@@ -130,7 +130,7 @@ func (w *leakWalk) visit(ctx context.Context, p string) {
 	if w.ended || slices.Contains(w.PassedOver, p) {
 		return
 	}
-	if err := ctx.Err(); err != nil {
+	if err := ctx.Err(); errors.Is(err, context.Canceled) { // A control gets more time while it makes progress.
 		w.end(err)
 		return
 	}

@@ -1,6 +1,7 @@
 package resource_test
 
 import (
+	"context"
 	"io/fs"
 	"strings"
 	"testing"
@@ -79,6 +80,22 @@ func TestLeakedSecretsStopAtABound(t *testing.T) {
 		return value, err
 	})
 	expectAt(t, r, huge, control.StageImage, control.Unknown, "search incomplete")
+}
+
+// A control gets more time while it makes progress, and a slow disk needs that.
+func TestSearchForLeaksOutlastsItsDeadlineButCanBeCancelled(t *testing.T) {
+	r := &resource.LeakedSecrets{Places: []string{"/etc"}}
+	h := hosttest.New().File("/etc/passwd", "root:x:0:0::/:/bin/sh\n")
+	late, stop := context.WithTimeout(t.Context(), 0)
+	defer stop()
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	for ctx, want := range map[context.Context]control.Outcome{late: control.Pass, cancelled: control.Unknown} {
+		if got := control.Worst(r.Verify(ctx, h, control.StageImage)); got != want {
+			t.Errorf("after %q the outcome is %s, want %s", ctx.Err(), got, want)
+		}
+	}
 }
 
 func TestValidateRefusesNonsenseAboutLeaks(t *testing.T) {
