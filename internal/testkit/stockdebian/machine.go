@@ -140,27 +140,43 @@ func (m *Machine) SSH(ctx context.Context) (*ssh.Client, error) {
 	return ssh.NewClient(c, channels, requests), nil
 }
 
-// Run runs a command as the build user and returns its output, which an error includes.
+// Run runs a command as the build user and returns its stdout and stderr, which an error includes.
 func (m *Machine) Run(ctx context.Context, command, stdin string) (string, error) {
-	client, err := m.connect(ctx)
-	if err != nil {
-		return "", err
-	}
-	defer client.Close()
-	defer context.AfterFunc(ctx, func() { client.Close() })()
-	session, err := client.NewSession()
-	if err != nil {
-		return "", fmt.Errorf("open an SSH session: %w", err)
-	}
-	defer session.Close()
 	var output combinedOutput
-	session.Stdin, session.Stdout, session.Stderr = strings.NewReader(stdin), &output, &output
-	err = session.Run(command)
+	err := m.run(ctx, command, stdin, &output, &output)
 	text := strings.TrimSpace(output.String())
 	if err != nil {
 		return text, fmt.Errorf("%s: %w: %s", command, err, text)
 	}
 	return text, nil
+}
+
+// Output is like [Machine.Run], but returns only stdout, for a caller that parses it.
+func (m *Machine) Output(ctx context.Context, command, stdin string) (string, error) {
+	var stdout strings.Builder
+	var both combinedOutput
+	if err := m.run(ctx, command, stdin, io.MultiWriter(&stdout, &both), &both); err != nil {
+		return "", fmt.Errorf("%s: %w: %s", command, err, strings.TrimSpace(both.String()))
+	}
+	return strings.TrimSpace(stdout.String()), nil
+}
+
+func (m *Machine) run(ctx context.Context, command, stdin string, stdout, stderr io.Writer) error {
+	client, err := m.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	defer context.AfterFunc(ctx, func() { client.Close() })()
+	session, err := client.NewSession()
+	if err != nil {
+		return fmt.Errorf("open an SSH session: %w", err)
+	}
+	defer session.Close()
+	session.Stdin = strings.NewReader(stdin)
+	session.Stdout = stdout
+	session.Stderr = stderr
+	return session.Run(command)
 }
 
 // combinedOutput collects stdout and stderr in the order in which they are written.

@@ -116,6 +116,9 @@ func TestPlainMachine(t *testing.T) {
 	m := start(t, "bookworm", NoExec+NoBash)
 	want(t, m, "sudo id -u", "0")
 	want(t, m, "echo $SHELL; findmnt -no OPTIONS /tmp", "noexec")
+	if got, err := m.Output(t.Context(), "echo progress >&2; echo result", ""); err != nil || got != "result" {
+		t.Errorf("Output returns %q, %v; want only the result", got, err)
+	}
 	if _, err := m.Run(t.Context(), "/bin/bash -c true", ""); err == nil {
 		t.Error("the build user can start bash")
 	}

@@ -109,10 +109,10 @@ func (s *vaultServer) unseal(t *testing.T) {
 	s.shell(t, "", s.await()+s.client+" operator unseal "+s.key+"\nuntil "+s.client+" status | grep -Eq 'HA (Mode *active|Enabled *false)'; do sleep 1; done")
 }
 
-// shell runs a script as root, in which the client finds the server. A token in it is on no command line.
+// shell runs a script as root, in which the client finds the server, and returns its stdout. A token in it is on no command line.
 func (s *vaultServer) shell(t *testing.T, token, script string) string {
 	t.Helper()
-	output, err := s.Run(t.Context(), "sudo sh -eu", "export VAULT_ADDR=https://127.0.0.1:8200 VAULT_SKIP_VERIFY=1 VAULT_TOKEN="+token+"\n"+script+"\n")
+	output, err := s.Output(t.Context(), "sudo sh -eu", "export VAULT_ADDR=https://127.0.0.1:8200 VAULT_SKIP_VERIFY=1 VAULT_TOKEN="+token+"\n"+script+"\n")
 	if err != nil {
 		t.Fatalf("%s\n%v", script, err)
 	}
