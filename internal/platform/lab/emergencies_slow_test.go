@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	loginProd    = `variables=$(imagebuild login prod); eval "$variables"; `
-	upProd       = "imagebuild up prod --yes"
-	identityFile = ".config/strongroom/identity.txt"
+	loginProd      = `variables=$(imagebuild login prod); eval "$variables"; `
+	upProd         = "imagebuild up prod --yes"
+	printClusterID = `vault status | awk '/^Cluster ID/ {print $3}'`
+	identityFile   = ".config/strongroom/identity.txt"
 )
 
 type emergencyCase struct {
@@ -41,6 +42,7 @@ var emergencyCases = []emergencyCase{
 	{"full-disk", (*emergency).fillDisks},
 	{"lost-quorum", (*emergency).loseQuorum},
 	{"restore", (*emergency).loseCluster},
+	{"roll-back", (*emergency).damageData},
 	{"changed-addresses", (*emergency).loseAddresses},
 	{"lost-share", (*emergency).loseShare},
 }
@@ -133,7 +135,7 @@ func (e *emergency) requireRecovery() {
 
 // requireCurrentMarks requires that every member would recognize its cluster while its own server is down.
 func (e *emergency) requireCurrentMarks() {
-	e.repeats(loginProd + `id=$(vault status | awk '/^Cluster ID/ {print $3}'); test -n "$id"
+	e.repeats(loginProd + "id=$(" + printClusterID + `); test -n "$id"
 		for mark in prod/lab.state/prod-*` + cluster.DefaultStateDir + `/member; do cat "$mark"; grep -q "$id" "$mark"; done`)
 }
 
@@ -202,6 +204,23 @@ func (e *emergency) loseQuorum() {
 }
 
 func (e *emergency) loseCluster() { e.stage("restore-into-a-new-cluster", "restore") }
+
+// damageData overwrites the secret after a backup.
+func (e *emergency) damageData() {
+	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
+	backups := must.Get(filepath.Glob(filepath.Join(e.home, "prod/backups/*.snap.age")))
+	backup := filepath.Base(slices.Max(backups))
+	id := strings.TrimSpace(e.types(`variables=$(imagebuild login prod 2>/dev/null); eval "$variables"; ` + printClusterID))
+	e.types(loginProd + "vault kv put secret/first password=damaged")
+	e.followUntil("snapshot restore")
+
+	e.types("imagebuild generate-root start prod --for alice=prod/keys/admins/alice.pub --yes")
+	for _, name := range []string{"alice", "bob"} {
+		e.types(asHolder(name) + "imagebuild generate-root approve prod --yes")
+	}
+	e.types("imagebuild shares fetch prod")
+	e.steps[0].commands = strings.NewReplacer("BACKUP", backup, " ID", " "+id).Replace(e.steps[0].commands)
+}
 
 // loseAddresses switches the machines off, because the lab cannot move them to another network.
 func (e *emergency) loseAddresses() {
