@@ -151,9 +151,11 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 		}
 	}
 	o.Confirm = func(p restore.Plan) error {
-		plan := planRestore(archive, p)
-		warnOfOtherShares(c, &plan, p.Manifest)
-		return commandline.ConfirmPlan(c, plan)
+		return commandline.Confirm(c, func() (commandline.Plan, error) {
+			plan := planRestore(archive, p)
+			warnOfOtherShares(c, &plan, p.Manifest)
+			return plan, nil
+		})
 	}
 	result, err := restore.Run(c.Context(), o)
 	if err != nil {
