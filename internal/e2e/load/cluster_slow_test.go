@@ -3,11 +3,13 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
@@ -82,6 +84,7 @@ func (r *room) startHardened(fit func(*world.Node)) *cluster {
 	c.root = r.initialize(world.Subnet + "11")
 	r.configure(c)
 	r.awaitVoters(c.root)
+	r.createAgentToken(c.root)
 	return c
 }
 
@@ -171,11 +174,23 @@ func (r *room) initialize(address string) *servertest.Client {
 	return root
 }
 
-// configure enables the audit devices, and creates the token of the agents.
-func (r *room) configure(c *cluster) {
+// createAgentToken creates the token until it lasts. The agents already use it, and the server revokes a token that it
+// finds without a lease, as it can during the creation.
+func (r *room) createAgentToken(root *servertest.Client) {
 	policy := must.Get(os.ReadFile("../../cluster/bootstrap/policies/strongroom-agent.hcl"))
-	c.root.Write(r.t, "sys/policies/acl/agent", object{"policy": string(policy)}, nil)
-	c.root.Write(r.t, "auth/token/create", object{"id": agentToken, "policies": []string{"agent"}, "period": "24h"}, nil)
+	root.Write(r.t, "sys/policies/acl/agent", object{"policy": string(policy)}, nil)
+	eventually.Succeeds(r.t, "the agents' token is valid", world.Patience, func() error {
+		created := root.Try(http.MethodPost, "auth/token/create", object{"id": agentToken, "policies": []string{"agent"}, "period": "24h"}, nil)
+		time.Sleep(time.Second) // A revocation may be under way.
+		if err := root.Try(http.MethodPost, "auth/token/lookup", object{"token": agentToken}, nil); err != nil {
+			return errors.Join(created, err)
+		}
+		return nil
+	})
+}
+
+// configure enables the audit devices.
+func (r *room) configure(c *cluster) {
 	if declaresAudit() {
 		return
 	}
