@@ -2,15 +2,16 @@ package snapshot
 
 import (
 	"bytes"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -79,11 +80,16 @@ const (
 	maxManifest     = 64 << 10
 )
 
-// name returns the name of a new archive: cluster, time, four random digits, so that no archive is overwritten, and the four digits of [mark].
+// The serial numbers of a process count up from a random start, so that no archive overwrites another of the same second.
+var (
+	firstSerial = rand.Uint32()
+	usedSerials atomic.Uint32
+)
+
+// name returns the name of a new archive: cluster, time, the four digits of a serial number, and the four digits of [mark].
 func name(cluster, clusterID string, at time.Time) string {
-	var random [2]byte
-	rand.Read(random[:])
-	stem := cluster + "." + at.UTC().Format(stampForm) + "." + hex.EncodeToString(random[:])
+	serial := uint16(firstSerial + usedSerials.Add(1))
+	stem := fmt.Sprintf("%s.%s.%04x", cluster, at.UTC().Format(stampForm), serial)
 	return stem + mark(clusterID, stem)
 }
 

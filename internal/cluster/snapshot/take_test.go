@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // server is a source that a test makes.
@@ -381,5 +382,18 @@ func TestResultFileKeepsKnownDatesButNoFutureOnes(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got.Sinks, cmp.AllowUnexported(SinkResult{})); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestArchivesOfOneSecondHaveDifferentNames(t *testing.T) {
+	now := time.Now()
+	seen := map[string]bool{}
+	for range 5000 {
+		archive := name("prod", "c1", now)
+		if seen[archive] {
+			t.Fatalf("%s would be overwritten", archive)
+		}
+		must.NoError(t, CheckName(archive))
+		seen[archive] = true
 	}
 }
