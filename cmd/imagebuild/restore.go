@@ -172,19 +172,24 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 			NeedsRestart bool   `json:"needs_restart,omitempty"`
 		}{"strongroom.restore/v1", result.ClusterID, result.Sealed, result.NeedsRestart})
 	}
-	id := page.Printable(result.ClusterID)
-	switch {
-	case !result.Sealed:
-		c.Printf("restored: the cluster %s is active, and its logins and tokens are those of the archive\n", id)
-	case id != "":
-		c.Printf("the server has taken the snapshot and sealed itself: %s\nvault status must then show the cluster id %s\n", unsealNow, id)
-	default:
-		c.Printf("the server has taken the snapshot and sealed itself: %s\n", unsealNow)
-	}
-	if dir := clusterOf(c).dir; dir != "" {
-		c.Printf("next: %s, then check the data, then %s\n", dir.Command("up"), dir.Command("snapshot take"))
-	}
+	c.Print(describeRestore(result, clusterOf(c).dir))
 	return nil
+}
+
+func describeRestore(result restore.Result, dir clusterdir.Directory) string {
+	id := page.Printable(result.ClusterID)
+	if result.Sealed {
+		text := "the server has taken the snapshot and sealed itself: " + unsealNow + "\n"
+		if id != "" {
+			text += "vault status must then show the cluster id " + id + "\n"
+		}
+		return text
+	}
+	text := "restored: the cluster " + id + " is active, and its logins and tokens are those of the archive\n"
+	if dir != "" && !result.NeedsRestart {
+		text += fmt.Sprintf("next: %s, then check the data, then %s\n", dir.Command("up"), dir.Command("snapshot take"))
+	}
+	return text
 }
 
 // options reads the files of the flags, and finds the cluster.

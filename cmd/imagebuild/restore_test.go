@@ -3,6 +3,9 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
 func TestSnapshotCommandsNameWhatIsMissing(t *testing.T) {
@@ -25,6 +28,24 @@ func TestSnapshotCommandsNameWhatIsMissing(t *testing.T) {
 		t.Setenv("VAULT_TOKEN", c.token)
 		if code, stdout, stderr := cli(strings.Fields("snapshot " + c.call)...); code != c.code || stdout != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: exit status %d, %q, %q; want %d and %q", c.call, code, stdout, stderr, c.code, c.want)
+		}
+	}
+}
+
+func TestOnlyARollBackThatServesNamesTheNextSteps(t *testing.T) {
+	for name, c := range map[string]struct {
+		result restore.Result
+		dir    clusterdir.Directory
+		want   bool
+	}{
+		"a roll-back":              {restore.Result{ClusterID: "c1"}, "prod", true},
+		"no directory":             {restore.Result{ClusterID: "c1"}, "", false},
+		"sealed servers":           {restore.Result{ClusterID: "c1", Sealed: true}, "prod", false},
+		"another cluster's backup": {restore.Result{ClusterID: "c2", NeedsRestart: true}, "prod", false},
+	} {
+		text := describeRestore(c.result, c.dir)
+		if strings.Contains(text, "next: ") != c.want {
+			t.Errorf("%s: want the next steps: %t, got:\n%s", name, c.want, text)
 		}
 	}
 }
