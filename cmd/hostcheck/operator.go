@@ -91,7 +91,7 @@ func statusWorkerCommand() *cobra.Command {
 func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, token *cluster.Session, log *slog.Logger) {
 	e.ExportOperator(operator.CountersPath)
 	addr := own.serverAddr()
-	keys := nodestatus.NewKeyWatch("/", addr, own.requiredKeys, log)
+	keys := nodestatus.NewKeyWatch("/", addr, own.server.Database(), own.requiredKeys, log)
 	if own.servesHolders {
 		e.ExportTear(keys.Last)
 	}

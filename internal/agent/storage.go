@@ -3,7 +3,6 @@ package agent
 import (
 	"log/slog"
 	"os"
-	"path/filepath"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -11,9 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
-
-// databaseFile is the database in the data directory. OpenBao has kept Vault's name.
-const databaseFile = "vault.db"
 
 // storage reads how full the disks are. It opens nothing, because the agent's AppArmor profile denies reading the server's files.
 type storage struct {
@@ -38,7 +34,7 @@ func (s *storage) read() telemetry.Storage {
 		}
 	}
 	// The file is missing until the server has started for the first time.
-	if info, err := os.Stat(filepath.Join(s.server.Data, databaseFile)); err == nil {
+	if info, err := os.Stat(s.server.Database()); err == nil {
 		found.Database = uint64(info.Size())
 	}
 	return found

@@ -35,6 +35,12 @@ var Products = []Product{
 	},
 }
 
+// DatabaseFile is the database in the data directory. OpenBao has kept Vault's name.
+const DatabaseFile = "vault.db"
+
+// Database returns the path of the server's database.
+func (p Product) Database() string { return p.Data + "/" + DatabaseFile }
+
 // Find returns a product by its ID.
 func Find(id string) (Product, error) {
 	i := slices.IndexFunc(Products, func(p Product) bool { return p.ID == id })

@@ -15,11 +15,12 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
 
 // The files of a server, relative to its data directory.
 const (
-	appliedFile = "vault.db"
+	appliedFile = server.DatabaseFile
 	logFile     = "raft/raft.db"
 	peersFile   = "raft/peers.json"
 	// leftOutFile is ours, and contains [State.LeftOut].

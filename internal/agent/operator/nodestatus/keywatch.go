@@ -17,7 +17,7 @@ import (
 const (
 	leaderInterval = 5 * time.Second
 	// Each reading of the keys starts a unit. A rekey is torn when the active node loses its leadership, so the keys are
-	// read after each election, and otherwise rarely.
+	// read after each election and each restore, and otherwise rarely.
 	keysInterval     = 5 * time.Minute
 	tornKeysInterval = 30 * time.Second
 	keysTimeout      = time.Minute
@@ -27,10 +27,11 @@ const (
 
 // KeyWatch notices a torn rekey, and knows which shares the data requires.
 type KeyWatch struct {
-	root   string
-	leader func(context.Context) (vault.Leader, error)
-	read   func(context.Context) (raftdata.Keys, error)
-	log    *slog.Logger
+	root     string
+	database string // the server's file, below root
+	leader   func(context.Context) (vault.Leader, error)
+	read     func(context.Context) (raftdata.Keys, error)
+	log      *slog.Logger
 
 	turn   chan struct{} // is full during a look, and guards the next two fields
 	under  vault.Leader  // at the last reading
@@ -40,11 +41,12 @@ type KeyWatch struct {
 	tear         raftdata.Tear
 	err          error
 	required     raftdata.Keys
-	requiredAsOf time.Time // the [KeyWatch.lastCeremonyStep] before the reading
+	requiredAsOf time.Time   // the [KeyWatch.lastCeremonyStep] before the reading
+	requiredBy   os.FileInfo // the [KeyWatch.databaseNow] before the reading
 }
 
-// NewKeyWatch returns a watch of the local server at an address. read examines its data.
-func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Keys, error), log *slog.Logger) *KeyWatch {
+// NewKeyWatch returns a watch of the local server at an address. read examines its database.
+func NewKeyWatch(root, address, database string, read func(context.Context) (raftdata.Keys, error), log *slog.Logger) *KeyWatch {
 	var server *vault.Client
 	leader := func(ctx context.Context) (l vault.Leader, err error) {
 		if server == nil {
@@ -62,7 +64,7 @@ func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Keys
 		}
 		return l, err
 	}
-	return &KeyWatch{root: root, leader: leader, read: read, log: log, turn: make(chan struct{}, 1)}
+	return &KeyWatch{root: root, database: database, leader: leader, read: read, log: log, turn: make(chan struct{}, 1)}
 }
 
 // Run watches until the context ends.
@@ -81,11 +83,12 @@ func (w *KeyWatch) Last() (raftdata.Tear, error) {
 	return w.tear, w.err
 }
 
-// Required returns the keys of the last reading. It returns zero if that has failed, or if a rekey may have followed it.
+// Required returns the keys of the last reading. It returns zero if that has failed, or if a rekey or a restore may have
+// followed it.
 func (w *KeyWatch) Required() raftdata.Keys {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.err != nil || !w.requiredAsOf.Equal(w.lastCeremonyStep()) {
+	if w.err != nil || !w.requiredAsOf.Equal(w.lastCeremonyStep()) || w.isReplacedBy(w.databaseNow()) {
 		return raftdata.Keys{}
 	}
 	return w.required
@@ -98,6 +101,21 @@ func (w *KeyWatch) lastCeremonyStep() time.Time {
 		return time.Time{}
 	}
 	return info.ModTime()
+}
+
+// databaseNow returns nil if the server has no database.
+func (w *KeyWatch) databaseNow() os.FileInfo {
+	info, err := os.Stat(filepath.Join(w.root, w.database))
+	if err != nil {
+		return nil
+	}
+	return info
+}
+
+// isReplacedBy reports whether the last reading was of another file. A server installs a snapshot as a new file, and its
+// API shows nothing of that.
+func (w *KeyWatch) isReplacedBy(database os.FileInfo) bool {
+	return database != nil && !os.SameFile(database, w.requiredBy)
 }
 
 // current is like Last, but does not lag behind an election or a repair.
@@ -136,7 +154,9 @@ func (w *KeyWatch) look(ctx context.Context, retry time.Duration) {
 	}
 	step := w.lastCeremonyStep()
 	mayHaveRekeyed := leader.IsSelf && !step.Equal(w.requiredAsOf)
-	if leader == w.under && !mayHaveRekeyed && time.Since(w.readAt) < interval {
+	database := w.databaseNow()
+	mayHaveChanged := leader != w.under || mayHaveRekeyed || w.isReplacedBy(database)
+	if !mayHaveChanged && time.Since(w.readAt) < interval {
 		return
 	}
 	w.under = leader
@@ -160,4 +180,5 @@ func (w *KeyWatch) look(ctx context.Context, retry time.Duration) {
 	w.err = err
 	w.required = keys
 	w.requiredAsOf = step
+	w.requiredBy = database
 }

@@ -20,7 +20,7 @@ func TestKeysAreReadAfterEachElectionAndATearOutlastsAnError(t *testing.T) {
 		var data raftdata.Tear
 		var failure error
 		readings := 0
-		w := NewKeyWatch("", "", func(context.Context) (raftdata.Keys, error) {
+		w := NewKeyWatch("", "", "", func(context.Context) (raftdata.Keys, error) {
 			readings++
 			return raftdata.Keys{Tear: data}, failure
 		}, slog.New(slog.DiscardHandler))
@@ -49,12 +49,47 @@ func TestKeysAreReadAfterEachElectionAndATearOutlastsAnError(t *testing.T) {
 func TestRequiredSharesDoNotLagBehindARekey(t *testing.T) {
 	root := t.TempDir()
 	data := raftdata.Keys{Digest: "first"}
-	w := NewKeyWatch(root, "", func(context.Context) (raftdata.Keys, error) { return data, nil }, slog.New(slog.DiscardHandler))
+	w := NewKeyWatch(root, "", "", func(context.Context) (raftdata.Keys, error) { return data, nil }, slog.New(slog.DiscardHandler))
 	w.leader = func(context.Context) (vault.Leader, error) { return vault.Leader{IsSelf: true}, nil }
 	w.look(t.Context(), 0)
 
 	data = raftdata.Keys{Digest: "second", Rekey: "nonce"}
 	must.NoError(t, os.MkdirAll(filepath.Join(root, keyshares.RunDirectory), 0o700))
+	if got := w.Required(); got.Digest != "" {
+		t.Errorf("before the next reading: got %+v", got)
+	}
+	w.look(t.Context(), 0)
+	if got := w.Required(); got != data {
+		t.Errorf("got %+v, want %+v", got, data)
+	}
+}
+
+func TestRequiredSharesDoNotLagBehindARestore(t *testing.T) {
+	root := t.TempDir()
+	const database = "vault.db"
+	replaceDatabase := func() {
+		received := filepath.Join(root, "received")
+		must.NoError(t, os.WriteFile(received, nil, 0o600))
+		must.NoError(t, os.Rename(received, filepath.Join(root, database)))
+	}
+	replaceDatabase()
+	data := raftdata.Keys{Digest: "second", Rekey: "nonce"}
+	readings := 0
+	w := NewKeyWatch(root, "", database, func(context.Context) (raftdata.Keys, error) {
+		readings++
+		return data, nil
+	}, slog.New(slog.DiscardHandler))
+	w.leader = func(context.Context) (vault.Leader, error) { return vault.Leader{Address: "the same"}, nil }
+	w.look(t.Context(), 0)
+
+	must.NoError(t, os.WriteFile(filepath.Join(root, database), []byte("a secret"), 0o600))
+	w.look(t.Context(), 0)
+	if readings != 1 {
+		t.Errorf("after an ordinary write: got %d readings", readings)
+	}
+
+	data = raftdata.Keys{Digest: "first"}
+	replaceDatabase()
 	if got := w.Required(); got.Digest != "" {
 		t.Errorf("before the next reading: got %+v", got)
 	}
