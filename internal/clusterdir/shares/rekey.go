@@ -55,8 +55,8 @@ func (s *State) wasRekeyUndone() bool {
 		return false
 	}
 	later := set(s.known.accepted()).where(func(c keyshares.Copy) bool {
-		// A former cluster of the same name may have left shares too.
-		return c.IsLaterThan(s.Required) && c.Made.After(present[0].Made)
+		isOfAnotherRekey := c.Ceremony != "" && c.Ceremony != s.Required.Rekey
+		return isOfAnotherRekey && c.Made.After(present[0].Made)
 	})
 	for _, c := range later {
 		proven := later.where(func(other keyshares.Copy) bool { return other.InSetOf(c.Envelope) && !other.Proven.IsZero() })

@@ -141,12 +141,12 @@ func (s *State) RestoreWarning(data raftdata.Keys) string {
 	}
 	warning := "The archive requires other key shares than the cluster does now."
 	if data.Shamir {
-		warning += " ALL SERVERS SEAL THEMSELVES, and only those shares unseal them."
+		warning += " AFTERWARDS ONLY THOSE SHARES UNSEAL A SERVER."
 	}
 	if e.Threshold == 0 {
 		return warning + " The directory contains none of them."
 	}
-	return fmt.Sprintf("%s Present holders have recently proven %d of them, and %d are needed.", warning, len(e.Proven), e.Threshold)
+	return fmt.Sprintf("%s Present holders have recently proven %d of them, and the threshold is %d.", warning, len(e.Proven), e.Threshold)
 }
 
 func (s *State) isCurrent(data raftdata.Keys) bool {

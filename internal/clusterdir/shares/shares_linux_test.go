@@ -155,6 +155,24 @@ func TestRekeyThatARestoreHasUndoneIsDueAgain(t *testing.T) {
 	s.requireTasks()
 }
 
+func TestRekeyThatASecondRestoreHasUndoneIsDueAgain(t *testing.T) {
+	s := newProvenSite(t)
+	rekey := func(name string) raftdata.Keys {
+		s.makeShares(name)
+		s.fetch("alice", "bob", "carol")
+		s.up()
+		return s.required
+	}
+	first := s.required
+	second := rekey("second")
+	s.required = first
+	rekey("third")
+
+	s.required = second
+
+	s.requireTasks("older key shares")
+}
+
 func TestRekeyThatTooFewHaveProvenIsNotTakenForUndone(t *testing.T) {
 	s := newProvenSite(t)
 	first := s.required
@@ -179,7 +197,7 @@ func TestRestoreWarningCountsTheSharesOfTheArchive(t *testing.T) {
 	s.up()
 
 	for data, want := range map[raftdata.Keys]string{
-		first:                                 "SEAL THEMSELVES, and only those shares unseal them. Present holders have recently proven 1 of them, and 2 are needed.",
+		first:                                 "UNSEAL A SERVER. Present holders have recently proven 1 of them, and the threshold is 2.",
 		{Rekey: "unknown", Digest: "unknown"}: "does now. The directory contains none of them.",
 	} {
 		if got := s.state().RestoreWarning(data); !strings.HasSuffix(got, want) {

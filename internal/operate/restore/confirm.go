@@ -93,7 +93,7 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 
 func (r *run) unconfirmed(err error) error {
 	check := "run the command again, which reports a restore that has succeeded"
-	if keepsID := r.archive.clusterID() == r.before; keepsID {
+	if mayKeepID := r.marker != ""; mayKeepID {
 		check = "check the data, or a token that is newer than the archive: it is void once the restore has succeeded"
 	}
 	return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", err),

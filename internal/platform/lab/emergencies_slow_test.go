@@ -205,13 +205,14 @@ func (e *emergency) loseQuorum() {
 
 func (e *emergency) loseCluster() { e.stage("restore-into-a-new-cluster", "restore") }
 
-// damageData overwrites the secret after a backup.
+// damageData overwrites the secret after a backup and a rekey, which the roll-back then undoes.
 func (e *emergency) damageData() {
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
 	backups := must.Get(filepath.Glob(filepath.Join(e.home, "prod/backups/*.snap.age")))
 	backup := filepath.Base(slices.Max(backups))
 	id := strings.TrimSpace(e.types(`variables=$(imagebuild login prod 2>/dev/null); eval "$variables"; ` + printClusterID))
 	e.types(loginProd + "vault kv put secret/first password=damaged")
+	e.rekey()
 	e.followUntil("snapshot restore")
 
 	e.types("imagebuild generate-root start prod --for alice=prod/keys/admins/alice.pub --yes")
@@ -220,6 +221,19 @@ func (e *emergency) damageData() {
 	}
 	e.types("imagebuild shares fetch prod")
 	e.steps[0].commands = strings.NewReplacer("BACKUP", backup, " ID", " "+id).Replace(e.steps[0].commands)
+	e.followNext()
+	e.types("imagebuild status prod || true", "older key shares")
+
+	e.followUntil("imagebuild status")
+	e.rekey()
+}
+
+func (e *emergency) rekey() {
+	e.types("imagebuild rekey start prod --yes")
+	for _, name := range []string{"alice", "bob", "alice"} { // Two approvals, of which the last is also the first of two proofs.
+		e.types(asHolder(name) + "imagebuild rekey approve prod --yes")
+	}
+	e.complete()
 }
 
 // loseAddresses switches the machines off, because the lab cannot move them to another network.
