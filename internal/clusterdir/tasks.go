@@ -37,11 +37,12 @@ func (n Node) MayBeSpare() bool {
 }
 
 // Bootstraps reports whether the node has initialised its cluster, and is still setting it up.
-func (n Node) Bootstraps() bool {
-	runs := func(u operator.UnitStatus) bool {
-		return u.Name == "hostcheck-bootstrap.service" && u.State != "failed"
-	}
-	return n.IsActive() && slices.ContainsFunc(n.Status.Units, runs)
+func (n Node) Bootstraps() bool { return n.IsActive() && n.RunsBootstrap() }
+
+// RunsBootstrap reports whether the node's bootstrap has begun, and has neither ended nor failed.
+func (n Node) RunsBootstrap() bool {
+	runs := func(u operator.UnitStatus) bool { return u.Name == operator.BootstrapUnit && u.State != "failed" }
+	return n.Answers() && slices.ContainsFunc(n.Status.Units, runs)
 }
 
 // Unfetched returns the key holders whose shares are still on the nodes.

@@ -48,12 +48,16 @@ func (connected) Identity() *holder.Identity { return nil }
 
 // serveNodes starts the operator's API of nodes whose servers are in these states, and counts their status requests.
 func (u *up) serveNodes(t *testing.T, states ...string) []atomic.Int32 {
+	return u.serveView(t, viewOf(states...))
+}
+
+func (u *up) serveView(t *testing.T, v clusterdir.View) []atomic.Int32 {
 	root, _, err := pki.CreateRoot(u.Dir.Path(clusterdir.KeysDir), "root", pki.Scope{Domains: []string{"vault.test"}}, time.Now().AddDate(5, 0, 0))
 	must.NoError(t, err)
 	site := operatortest.NewSite(t)
 	cluster := &counted{}
-	requests := make([]atomic.Int32, len(states))
-	for i, n := range viewOf(states...).Nodes {
+	requests := make([]atomic.Int32, len(v.Nodes))
+	for i, n := range v.Nodes {
 		n.Status.APIAddr = "https://" + porttest.Address(t, "127.0.0.1")
 		n.Status.Certificate.NotBefore = time.Now()
 		n.Status.GateOpen = true
@@ -103,6 +107,32 @@ func TestFailingOffersEndAndAskOtherNodesOnlyBeforeAndAfter(t *testing.T) {
 	}
 	if strings.Count(said, "gets no share") != 1 || !strings.Contains(said, u.Dir.Command("unseal")) {
 		t.Errorf("up has said %q", said)
+	}
+}
+
+func TestNoShareIsMissedWhileTheBootstrapMakesThem(t *testing.T) {
+	for name, isNew := range map[string]bool{"a new server": true, "a server that has restarted during its bootstrap": false} {
+		t.Run(name, func(t *testing.T) {
+			u := newUp(t, "alice")
+			v := viewOf("sealed", "uninitialized", "uninitialized")
+			v.Nodes[0].Status.Units = []operator.UnitStatus{{Name: operator.BootstrapUnit, State: "active"}}
+			u.serveView(t, v)
+			if isNew {
+				earlier := viewOf("uninitialized")
+				earlier.Nodes[0].Address = u.Provider.(*counted).location.Nodes[0]
+				must.Get(u.unsealer.remember(earlier, nil))
+			}
+			var said string
+			u.Say = func(sentence string) { said += sentence }
+
+			for range 3 {
+				v = must.Get(u.unsealer.poll(t.Context()))
+			}
+
+			if waits := u.unsealer.owesShare(v.Nodes[0]); waits != isNew || strings.Contains(said, "gets no share") == isNew {
+				t.Errorf("up waits: %t, and has said %q", waits, said)
+			}
+		})
 	}
 }
 

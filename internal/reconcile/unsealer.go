@@ -28,10 +28,12 @@ type backgroundUnsealer struct {
 	keeper   *shares.Keeper
 	examined map[string]bool // the ids of the secrets on the nodes
 	starts   holder.Starts
+	wasEmpty map[string]bool // the addresses of the nodes that were seen before their servers were initialised
 }
 
 func newBackgroundUnsealer(r *clusterdir.Run) *backgroundUnsealer {
-	return &backgroundUnsealer{run: r, turn: make(chan struct{}, 1), examined: map[string]bool{}, starts: holder.Starts{}}
+	return &backgroundUnsealer{run: r, turn: make(chan struct{}, 1), examined: map[string]bool{}, starts: holder.Starts{},
+		wasEmpty: map[string]bool{}}
 }
 
 func (b *backgroundUnsealer) lock()   { b.turn <- struct{}{} }
@@ -66,6 +68,9 @@ func (b *backgroundUnsealer) remember(v clusterdir.View, err error) (clusterdir.
 	}
 	for _, n := range v.Select(clusterdir.Node.Answers) {
 		b.starts.Observe(*n.Status)
+		if n.Is(operator.ServerUninitialized) {
+			b.wasEmpty[n.Address] = true
+		}
 	}
 	return b.view, nil
 }
@@ -90,6 +95,12 @@ func (b *backgroundUnsealer) owesShare(n clusterdir.Node) bool {
 func (b *backgroundUnsealer) isDue(n clusterdir.Node) bool {
 	belongs := b.view.Describes(n) && !b.view.IsLeftOut(n)
 	return n.AwaitsHolders() && belongs && b.starts.Owes(*n.Status)
+}
+
+// makesShares reports whether a node is sealed because its bootstrap has yet to deliver the first shares.
+func (b *backgroundUnsealer) makesShares(n clusterdir.Node) bool {
+	anyShareExists := len(b.examined) > 0 || len(n.Status.Shares.Outstanding) > 0
+	return b.wasEmpty[n.Address] && n.RunsBootstrap() && !anyShareExists
 }
 
 // hasWork reports whether this person has a share to give or to fetch.
@@ -141,7 +152,7 @@ func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time, ext
 	}
 	v, err = b.remember(v, err)
 	keepers := v.Select(b.keepsNewSecret)
-	sealed := v.Select(b.isDue)
+	sealed := v.Select(func(n clusterdir.Node) bool { return b.isDue(n) && !b.makesShares(n) })
 	if err != nil || len(keepers)+len(sealed) == 0 {
 		return v, err
 	}
