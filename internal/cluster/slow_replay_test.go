@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -77,6 +78,18 @@ func slowCable(t *testing.T, m *member, unsealFirst bool) (address string) {
 	return address
 }
 
+// awaitStoredRemoval precedes a kill. The server reports its removal before it has stored it, and would forget it.
+func awaitStoredRemoval(t *testing.T, m *member) {
+	t.Helper()
+	eventually.Succeeds(t, "the server has stored its removal", waitLong, func() error {
+		state, err := raftdata.Directory{Path: m.data()}.Do(raftdata.Request{Step: raftdata.Inspect})
+		if err == nil && !state.Removed {
+			return errors.New("its data has no such mark")
+		}
+		return err
+	})
+}
+
 // A server that is slow to replay the log that it joined with takes itself for removed (hashicorp/vault#32099), seals itself, and serves all the
 // same when it is unsealed: by itself, or when it is started again. The node is a member, with its own token and without one, and others can join through it. When it is removed,
 // it knows. Whether its seal has unsealed it before depends on what it misses itself in: the earlier in the log, the sooner it is down.
@@ -117,7 +130,13 @@ func slowReplayOf(t *testing.T, p product, before int) {
 	id.ClusterAddr = slowCable(t, slow, before > 0)
 	unit := underSystemd(t, slow)
 	slow.answering()
-	restart := func(o *Options) { o.Restart = func(context.Context) error { unit.kill(); return nil } }
+	restart := func(o *Options) {
+		o.Restart = func(context.Context) error {
+			awaitStoredRemoval(t, slow)
+			unit.kill()
+			return nil
+		}
+	}
 	j, seen = slow.joiner(id, w.withRoot, restart)
 	if err := j.Once(t.Context()); err != nil {
 		t.Fatalf("%v\n%s", err, seen.names())
@@ -236,12 +255,17 @@ func TestSlowReplayWithKeyHolders(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				slow, j := joinSlowlyWithShares(t, p, isCompacted)
-				time.Sleep(2 * time.Second) // The server reports the removal before it has stored it.
+				seemsRemoved := p.name == "vault" && !isCompacted
+				if seemsRemoved {
+					awaitStoredRemoval(t, slow)
+				} else {
+					time.Sleep(2 * time.Second) // The server looks once a second whether it is a member.
+				}
 				slow.kill()
 				slow.start().answering()
 				_, rejection := slow.client("").Sys().Unseal(slow.w.key)
 
-				if seemsRemoved := p.name == "vault" && !isCompacted; !seemsRemoved {
+				if !seemsRemoved {
 					must.NoError(t, rejection)
 					eventually.Succeeds(t, "it is a member", waitLong, func() error { return j.Once(t.Context()) })
 					return
