@@ -32,7 +32,7 @@ type emergencyCase struct {
 	play func(*emergency)
 }
 
-// Each case begins and ends with a healthy cluster. The rekey comes last, because a server that joins after one may need
+// Each case begins and ends with a healthy cluster. The rekeys come last, because a server that joins after one may need
 // its shares twice.
 var emergencyCases = []emergencyCase{
 	{"power-cut", (*emergency).cutPower},
@@ -42,8 +42,8 @@ var emergencyCases = []emergencyCase{
 	{"full-disk", (*emergency).fillDisks},
 	{"lost-quorum", (*emergency).loseQuorum},
 	{"restore", (*emergency).loseCluster},
-	{"roll-back", (*emergency).damageData},
 	{"changed-addresses", (*emergency).loseAddresses},
+	{"roll-back", (*emergency).damageData},
 	{"lost-share", (*emergency).loseShare},
 }
 
@@ -205,7 +205,7 @@ func (e *emergency) loseQuorum() {
 
 func (e *emergency) loseCluster() { e.stage("restore-into-a-new-cluster", "restore") }
 
-// damageData overwrites the secret after a backup and a rekey, which the roll-back then undoes.
+// damageData overwrites the secret after a backup, and rekeys. The roll-back undoes both.
 func (e *emergency) damageData() {
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
 	backups := must.Get(filepath.Glob(filepath.Join(e.home, "prod/backups/*.snap.age")))
