@@ -3,15 +3,14 @@ package keys
 import (
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -79,13 +78,11 @@ func Issue(ca pki.CA, p pki.Person, lifetime time.Duration) ([]byte, error) {
 
 // issueFrom counts the lifetime from now.
 func issueFrom(ca pki.CA, p pki.Person, from time.Time, lifetime time.Duration) ([]byte, error) {
-	now := time.Now()
-	end := ca.Certificate.NotAfter
-	if now.After(end) {
-		return nil, hints.With(fmt.Errorf("the CA %q expired on %s", ca.Certificate.Subject.CommonName, end.Format(time.DateOnly)),
-			"check this computer's clock, or replace the CA: see imagebuild help replace-key")
+	if err := ca.CheckExpiry(strconv.Quote(ca.Certificate.Subject.CommonName)); err != nil {
+		return nil, err
 	}
-	pair, err := ca.Issue(p, from, now.Sub(from)+min(lifetime, end.Sub(now)))
+	now := time.Now()
+	pair, err := ca.Issue(p, from, now.Sub(from)+min(lifetime, ca.Certificate.NotAfter.Sub(now)))
 	return slices.Concat(pair.Certificate, pair.Key), err
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
@@ -30,6 +31,16 @@ type CA struct {
 	Key         crypto.Signer
 	// Earlier are the CAs that it has replaced, the newest first.
 	Earlier []CA
+}
+
+// CheckExpiry returns an error if the CA has expired. The error calls it "the CA " + which.
+func (ca CA) CheckExpiry(which string) error {
+	end := ca.Certificate.NotAfter
+	if !time.Now().After(end) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("the CA %s expired on %s", which, end.Format(time.DateOnly)),
+		"check this computer's clock; no command changes a CA that has expired: see imagebuild help known-issues")
 }
 
 // New makes a CA for operators.

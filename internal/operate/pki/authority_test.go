@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"net"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -80,6 +81,20 @@ func TestKeyInThePublicFileIsRefused(t *testing.T) {
 	must.Get(pair.Write(RootKeyFile, false))
 	_, _, err := CreateRoot(".", "new", Scope{Domains: []string{"vault.test"}}, time.Now().Add(time.Hour))
 	if err == nil || !strings.Contains(err.Error(), "contains a private key") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The procedure that changes a CA opens it first, so it would end with the same error.
+func TestExpiredCAIsNotSentToAChangeOfTheCA(t *testing.T) {
+	t.Chdir(t.TempDir())
+	pair := must.Get(NewRoot("own", time.Now().Add(-time.Minute)))
+	must.NoError(t, os.WriteFile(RootCertificateFile, pair.Certificate, 0o644))
+	must.NoError(t, os.WriteFile(RootKeyFile, pair.Key, 0o600))
+
+	_, err := OpenRoot(".")
+
+	if err == nil || !strings.Contains(err.Error(), "expired on") || !strings.HasSuffix(err.Error(), "imagebuild help known-issues") {
 		t.Errorf("got %v", err)
 	}
 }

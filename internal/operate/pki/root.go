@@ -115,9 +115,8 @@ func OpenRoot(dir string) (*Root, error) {
 	if err != nil {
 		return nil, hints.With(err, missingHint(dir, RootKeyFile, "name the directory that imagebuild certificate create-ca has written, with its key"))
 	}
-	if end := ca.Certificate.NotAfter; time.Now().After(end) {
-		return nil, hints.With(fmt.Errorf("the CA in %s expired on %s", dir, end.Format(time.DateOnly)),
-			"check this computer's clock, or replace the CA: see imagebuild help change-root-ca")
+	if err := ca.CheckExpiry("in " + dir); err != nil {
+		return nil, err
 	}
 	if _, hasKey, _ := ReadCertificates(public); hasKey {
 		return nil, hints.With(fmt.Errorf("%s contains a private key, but the file is for all nodes and clients", public),

@@ -38,7 +38,7 @@ func (c *collector) checkExpiry() {
 func (c *collector) ownExpiryDates() (entries []expiry.Entry) {
 	for _, e := range []expiry.Entry{
 		{Name: clusterdir.ClusterCA, Remedy: "change the CA (see imagebuild help change-root-ca)"},
-		{Name: clusterdir.OperatorCA, Remedy: "change the CA (see imagebuild help change-operator-ca)"},
+		{Name: clusterdir.OperatorCA, Remedy: "change the root CA, which replaces this one too (see imagebuild help change-root-ca)"},
 	} {
 		cas, _, err := pki.ReadCertificates(c.run.Dir.Path(e.Name))
 		if err != nil {
