@@ -43,7 +43,8 @@ func (s *State) rekeyReasons() []string {
 		reasons = append(reasons, fmt.Sprintf("The threshold of the key shares is %d, and %s says %d.", present.Threshold, clusterdir.ThresholdFile, s.roster.Threshold))
 	}
 	if s.wasRekeyUndone() {
-		reasons = append(reasons, "The cluster requires older key shares than those of the last rekey, as it does after the restore of an earlier backup.")
+		reasons = append(reasons, "The cluster requires older key shares than those of the last rekey, "+
+			"because that rekey was not finished or an earlier backup was restored.")
 	}
 	return reasons
 }

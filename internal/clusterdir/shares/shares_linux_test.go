@@ -173,6 +173,19 @@ func TestRekeyThatASecondRestoreHasUndoneIsDueAgain(t *testing.T) {
 	s.requireTasks("older key shares")
 }
 
+// Holders also prove the shares of a cancelled rekey, so nothing tells it from one that a restore has undone.
+func TestCancelledRekeyIsNotBlamedOnARestoreAlone(t *testing.T) {
+	s := newProvenSite(t)
+	first := s.required
+	s.makeShares("cancelled")
+	s.fetch("alice", "bob")
+	s.up()
+
+	s.required = first
+
+	s.requireTasks("that rekey was not finished")
+}
+
 func TestRekeyThatTooFewHaveProvenIsNotTakenForUndone(t *testing.T) {
 	s := newProvenSite(t)
 	first := s.required

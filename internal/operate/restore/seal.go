@@ -73,7 +73,7 @@ func (r *run) checkKey(ctx context.Context, checked snapshot.Checked) error {
 		r.keyFits = true
 		r.printf("the archive is complete, and the target's seal (%s) has its key", r.seal)
 	case strings.Contains(reason, "could not verify hash file") && r.seal == shamir && r.archive.clusterID() == r.before:
-		r.Print("the archive is complete; it is from before a rekey, so the servers will need the unseal keys of its time")
+		r.Print("the archive is complete; it has other key shares than the cluster has now, so the servers will need the unseal keys of its time")
 	case strings.Contains(reason, "could not verify hash file") && r.seal == shamir:
 		r.Print("the archive is complete; it has other unseal keys than the target, so the server will seal itself")
 	case strings.Contains(reason, "could not verify hash file"):
