@@ -54,6 +54,7 @@ func TestOldFilesGoOnlyIfTheyAreSurplusOrBlockTheRotation(t *testing.T) {
 		"other files beside large ones":     {sizes{"log": 1, "log.1": 27, "log.2": 27, "other": 45}, "log.2"},
 		"room for the next rotation":        {sizes{"log": 1, "log.1": 46, "log.2": 45}, ""},
 		"no room after this rotation":       {sizes{"log": 6, "log.1": 43, "log.2": 45}, "log.2"},
+		"no room after the last rotation":   {sizes{"log": 0, "log.1": 6, "log.2": 45, "log.3": 45}, "log.3"},
 		"the newest entries, and just room": {sizes{"log": 0, "log.1": 94}, ""},
 		"files of an earlier image":         {sizes{"log": 5, "log.1": 45, "log.1000": 50}, "log.1000"},
 	} {

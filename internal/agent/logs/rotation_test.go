@@ -10,7 +10,7 @@ import (
 )
 
 func TestRotationIsDueWhenAFileOutgrowsItsShare(t *testing.T) {
-	const partition = 220 << 20 // A share is 15 MiB.
+	partition := Audit{Size: 220 << 20, Available: 39 << 20} // A share is 15 MiB.
 	for name, c := range map[string]struct {
 		asked, end position
 		due        bool
@@ -21,6 +21,25 @@ func TestRotationIsDueWhenAFileOutgrowsItsShare(t *testing.T) {
 		"asked in vain":           {asked: position{1, 16 << 20}, end: position{1, 17 << 20}, due: true},
 		"the next file":           {asked: position{1, 16 << 20}, end: position{2, 16 << 20}, due: true},
 		"an inode that is reused": {asked: position{1, 90 << 20}, end: position{1, 16 << 20}, due: true},
+	} {
+		r := Rotation{Keep: 10, asked: c.asked}
+		if got := r.isDue(c.end, partition); got != c.due {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+// A file can reach audit_rotate_size after MakeRoom has looked at it, and before logrotate does. The partition may then
+// fill before the next file has outgrown its share.
+func TestRotationIsDueWhenThePartitionIsNearlyFull(t *testing.T) {
+	partition := Audit{Size: 220 << 20, Available: 9 << 20}
+	for name, c := range map[string]struct {
+		asked, end position
+		due        bool
+	}{
+		"a new file":    {asked: position{1, 16 << 20}, end: position{2, 1000}, due: true},
+		"just asked":    {asked: position{2, 1000}, end: position{2, 2000}},
+		"asked in vain": {asked: position{2, 1000}, end: position{2, 1 << 20}, due: true},
 	} {
 		r := Rotation{Keep: 10, asked: c.asked}
 		if got := r.isDue(c.end, partition); got != c.due {
