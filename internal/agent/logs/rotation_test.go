@@ -9,40 +9,28 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestRotationIsDueWhenAFileOutgrowsItsShare(t *testing.T) {
-	partition := Audit{Size: 220 << 20, Available: 39 << 20} // A share is 15 MiB.
+func TestRotationIsDueWhenAFileOutgrowsItsShareOrThePartitionIsNearlyFull(t *testing.T) {
+	roomy := Audit{Size: 220 << 20, Available: 39 << 20} // A share is 15 MiB.
+	// This is what remains if a file reaches audit_rotate_size after MakeRoom has looked at it, and before logrotate does.
+	nearlyFull := Audit{Size: 220 << 20, Available: 9 << 20}
 	for name, c := range map[string]struct {
+		partition  Audit
 		asked, end position
 		due        bool
 	}{
-		"a small file":            {end: position{1, 15 << 20}},
-		"a large file":            {end: position{1, 16 << 20}, due: true},
-		"just asked":              {asked: position{1, 16 << 20}, end: position{1, 16<<20 + 1000}},
-		"asked in vain":           {asked: position{1, 16 << 20}, end: position{1, 17 << 20}, due: true},
-		"the next file":           {asked: position{1, 16 << 20}, end: position{2, 16 << 20}, due: true},
-		"an inode that is reused": {asked: position{1, 90 << 20}, end: position{1, 16 << 20}, due: true},
-	} {
-		r := Rotation{Keep: 10, asked: c.asked}
-		if got := r.isDue(c.end, partition); got != c.due {
-			t.Errorf("%s: got %t", name, got)
-		}
-	}
-}
+		"a small file":            {partition: roomy, end: position{1, 15 << 20}},
+		"a large file":            {partition: roomy, end: position{1, 16 << 20}, due: true},
+		"just asked":              {partition: roomy, asked: position{1, 16 << 20}, end: position{1, 16<<20 + 1000}},
+		"asked in vain":           {partition: roomy, asked: position{1, 16 << 20}, end: position{1, 17 << 20}, due: true},
+		"the next file":           {partition: roomy, asked: position{1, 16 << 20}, end: position{2, 16 << 20}, due: true},
+		"an inode that is reused": {partition: roomy, asked: position{1, 90 << 20}, end: position{1, 16 << 20}, due: true},
 
-// A file can reach audit_rotate_size after MakeRoom has looked at it, and before logrotate does. The partition may then
-// fill before the next file has outgrown its share.
-func TestRotationIsDueWhenThePartitionIsNearlyFull(t *testing.T) {
-	partition := Audit{Size: 220 << 20, Available: 9 << 20}
-	for name, c := range map[string]struct {
-		asked, end position
-		due        bool
-	}{
-		"a new file":    {asked: position{1, 16 << 20}, end: position{2, 1000}, due: true},
-		"just asked":    {asked: position{2, 1000}, end: position{2, 2000}},
-		"asked in vain": {asked: position{2, 1000}, end: position{2, 1 << 20}, due: true},
+		"nearly full, a new file":    {partition: nearlyFull, asked: position{1, 16 << 20}, end: position{2, 1000}, due: true},
+		"nearly full, just asked":    {partition: nearlyFull, asked: position{2, 1000}, end: position{2, 2000}},
+		"nearly full, asked in vain": {partition: nearlyFull, asked: position{2, 1000}, end: position{2, 1 << 20}, due: true},
 	} {
 		r := Rotation{Keep: 10, asked: c.asked}
-		if got := r.isDue(c.end, partition); got != c.due {
+		if got := r.isDue(c.end, c.partition); got != c.due {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
