@@ -6,14 +6,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -31,8 +29,7 @@ import (
 // rootTree is a machine as far as one can be without a kernel of its own: a Debian tree in namespaces, whose process 1 is
 // called systemd and does nothing.
 type rootTree struct {
-	dir  string
-	init *exec.Cmd
+	pid int // of its process 1, as this machine counts
 }
 
 func newRootTree(t *testing.T) *rootTree {
@@ -54,47 +51,16 @@ func newRootTree(t *testing.T) *rootTree {
 	}
 	hardentest.Unpack(t, tree)
 	do("cp", filepath.Join(tree, "usr/bin/sleep"), filepath.Join(tree, "usr/local/bin/systemd"))
-	m := &rootTree{dir: tree}
-	m.init = nstest.Command(t.Context(), nstest.Mount+nstest.PID, "sh", "-eu", "-c", `
+	boot := nstest.Command(t.Context(), nstest.Mount+nstest.PID, "sh", "-eu", "-c", `
 		mount --bind "$1" "$1"; cd "$1"
 		mount -t proc proc proc; mount -t tmpfs -o mode=0755 run run; mount -t tmpfs -o mode=1777,noexec tmp tmp; mount --rbind /dev dev
 		mkdir -p run/systemd/system
-		echo ready
 		exec chroot . /usr/local/bin/systemd infinity`, "sh", tree)
-	ready, err := m.init.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	m.init.Stderr = os.Stderr
-	if err := m.init.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { m.init.Process.Kill(); m.init.Wait() })
-	if _, err := io.ReadFull(ready, make([]byte, 6)); err != nil {
-		t.Fatal(err)
-	}
-	return m
-}
-
-// pid is that of process 1 of the tree.
-func (m *rootTree) pid() (int, error) {
-	out, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", m.init.Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(strings.TrimSpace(string(out)))
-}
-
-func (m *rootTree) enter(ctx context.Context, argv ...string) (*exec.Cmd, error) {
-	pid, err := m.pid()
-	return nstest.Join(ctx, pid, argv...), err
+	return &rootTree{pid: nstest.StartHost(t, boot)}
 }
 
 func (m *rootTree) Run(ctx context.Context, command string, out io.Writer) (int, error) {
-	cmd, err := m.enter(ctx, "env", "-i", "PATH=/usr/bin:/bin", "/bin/sh", "-c", command)
-	if err != nil {
-		return 0, err
-	}
+	cmd := nstest.Join(ctx, m.pid, "env", "-i", "PATH=/usr/bin:/bin", "/bin/sh", "-c", command)
 	cmd.Stdout, cmd.Stderr = out, out
 	var exit *exec.ExitError
 	if err := cmd.Run(); err != nil && !errors.As(err, &exit) {
@@ -104,10 +70,7 @@ func (m *rootTree) Run(ctx context.Context, command string, out io.Writer) (int,
 }
 
 func (m *rootTree) put(ctx context.Context, path string, r io.Reader) error {
-	cmd, err := m.enter(ctx, "/bin/sh", "-c", `cat >"$0"`, path)
-	if err != nil {
-		return err
-	}
+	cmd := nstest.Join(ctx, m.pid, "/bin/sh", "-c", `cat >"$0"`, path)
 	cmd.Stdin = r
 	return cmd.Run()
 }
@@ -126,10 +89,7 @@ func (m *rootTree) UploadFile(ctx context.Context, path, source string) error {
 }
 
 func (m *rootTree) Download(ctx context.Context, path string, w io.Writer) error {
-	cmd, err := m.enter(ctx, "cat", path)
-	if err != nil {
-		return err
-	}
+	cmd := nstest.Join(ctx, m.pid, "cat", path)
 	cmd.Stdout = w
 	return cmd.Run()
 }

@@ -3,12 +3,15 @@ package nstest
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 // Options are options of unshare(1), separated by spaces. Join them with +.
@@ -35,6 +38,39 @@ func CommandLine(o Options, argv ...string) []string {
 func Command(ctx context.Context, o Options, argv ...string) *exec.Cmd {
 	line := CommandLine(o, argv...)
 	return exec.CommandContext(ctx, line[0], line[1:]...)
+}
+
+// StartHost starts a [Command] with the option [PID], whose first process prepares a root directory and then runs a
+// program called systemd. It returns the id of that process once the program runs: an earlier [Join] would run its
+// command on the files of this machine. The host ends with the test.
+func StartHost(t testing.TB, command *exec.Cmd) (pid int) {
+	t.Helper()
+	unshare := proctest.Start(t, command)
+	unshare.Await(t, "the host has started", func() (err error) {
+		pid, err = childCalled("systemd", unshare.Pid)
+		return err
+	})
+	return pid
+}
+
+// childCalled returns the id of the only child of a process, if it has this name.
+func childCalled(name string, parent int) (int, error) {
+	children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", parent))
+	if err != nil {
+		return 0, err
+	}
+	pid, err := strconv.Atoi(strings.TrimSpace(string(children)))
+	if err != nil {
+		return 0, fmt.Errorf("process %d has the children %q, want one", parent, children)
+	}
+	comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+	if err != nil {
+		return 0, err
+	}
+	if got := strings.TrimSpace(string(comm)); got != name {
+		return 0, fmt.Errorf("process %d is called %s, want %s", pid, got, name)
+	}
+	return pid, nil
 }
 
 // Join returns a command that runs argv in all namespaces and in the root directory of a process.

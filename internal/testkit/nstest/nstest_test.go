@@ -3,6 +3,8 @@ package nstest
 import (
 	"net"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -34,5 +36,16 @@ func TestNetworkIsEnteredAndLeft(t *testing.T) {
 	}
 	if got := string(must.Get(n.Command("readlink", "-n", ownNetwork).Output())); got != inside {
 		t.Errorf("the command ran in %s, want %s", got, inside)
+	}
+}
+
+func TestHostIsNotJoinedBeforeItIsPrepared(t *testing.T) {
+	NeedRoot(t)
+	dir := t.TempDir()
+	must.NoError(t, os.Symlink(must.Get(exec.LookPath("sleep")), filepath.Join(dir, "systemd")))
+	const slowBoot = `sleep 1; touch "$0/prepared"; exec "$0/systemd" infinity`
+	pid := StartHost(t, Command(t.Context(), Mount+PID, "sh", "-ec", slowBoot, dir))
+	if out, err := Join(t.Context(), pid, "ls", filepath.Join(dir, "prepared")).CombinedOutput(); err != nil {
+		t.Errorf("the host was joined too early: %v: %s", err, out)
 	}
 }

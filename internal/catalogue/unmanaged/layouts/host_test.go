@@ -70,29 +70,8 @@ func start(t testing.TB, hostcheck, layout, variant string) *machine {
 	)
 	boot := exec.Command(command[0], command[1:]...)
 	boot.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	var output bytes.Buffer
-	boot.Stdout, boot.Stderr = &output, &output
-	if err := boot.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() { boot.Wait(); close(ended) }()
-	t.Cleanup(func() { boot.Process.Kill(); <-ended })
 
-	m := &machine{t: t, layout: layout, variant: variant}
-	for {
-		child, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", boot.Process.Pid))
-		fmt.Sscan(string(child), &m.first)
-		// Nothing may enter the host before it has a root of its own.
-		if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", m.first)); string(name) == "systemd\n" {
-			break
-		}
-		select {
-		case <-ended:
-			t.Fatalf("the host did not start: %s", output.Bytes())
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+	m := &machine{t: t, layout: layout, variant: variant, first: nstest.StartHost(t, boot)}
 	if disks := m.run("find /dev -type b"); disks != "" {
 		t.Fatalf("the host sees disks of the machine, so no fix may run there:\n%s", disks)
 	}
