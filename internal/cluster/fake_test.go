@@ -478,23 +478,79 @@ func TestRetireAfterAnElection(t *testing.T) {
 }
 
 func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
-	own, leader, id := pair(t)
-	id.Join.Leaders = nil // the addresses in node.hcl may be long gone
-	others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
+	for name, c := range map[string]struct{ timeRunsOut, removed bool }{
+		"in time":                               {removed: true},
+		"the time runs out after the removal":   {timeRunsOut: true, removed: true},
+		"the time runs out, and the peer stays": {timeRunsOut: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			own, leader, id := pair(t)
+			id.Join.Leaders = nil // the addresses in node.hcl may be long gone
+			others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
+			own.answers["sys/health"] = fakeHealth(true, false)
+			own.answers["sys/leader"] = object{"leader_address": leader.url}
+			own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
+			own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+			own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+			own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
+			own.answers["sys/storage/raft/remove-peer"] = object{}
+			own.after["sys/storage/raft/remove-peer"] = func() {
+				own.answers["sys/health"] = http.StatusInternalServerError
+				if c.timeRunsOut {
+					cancel()
+				}
+			}
+			leader.answers["sys/storage/raft/configuration"] = own.answers["sys/storage/raft/configuration"]
+			if c.removed {
+				leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+			}
+			j := joinerOf(t, own, id, func(o *Options) {
+				o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Second
+			})
+			err := j.Retire(ctx, now(func(string) {}))
+			if (err == nil) != c.removed {
+				t.Errorf("the retirement returned %v", err)
+			}
+			if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); (err == nil) != c.removed {
+				t.Errorf("the mark: %v", err)
+			}
+		})
+	}
+}
+
+// At a shutdown, the unit reaches only the local server.
+func TestRetireWhoseTimeRunsOutAsksItsOwnServer(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	own, _, id := pair(t)
+	id.Join.Leaders = nil
+	gone := fakeHealth(true, true)
+	gone["removed_from_cluster"] = true
 	own.answers["sys/health"] = fakeHealth(true, false)
-	own.answers["sys/leader"] = object{"leader_address": leader.url}
-	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
+	own.answers["sys/leader"] = object{}
+	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{
+		{"node_id": "b", "address": "10.0.0.2:8201", "voter": true},
+		{"node_id": "c", "address": "10.0.0.3:8201", "voter": true},
+		{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true},
+	}}}}
 	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
 	own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
 	own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
 	own.answers["sys/storage/raft/remove-peer"] = object{}
-	own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = http.StatusInternalServerError }
-	leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+	own.after["sys/storage/raft/remove-peer"] = func() {
+		own.answers["sys/health"] = gone
+		cancel()
+	}
 	j := joinerOf(t, own, id, func(o *Options) {
-		o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Second
+		o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Minute
 	})
-	if err := j.Retire(t.Context(), now(func(string) {})); err != nil {
+	if err := j.Retire(ctx, now(func(string) {})); err != nil {
 		t.Error(err)
+	}
+	if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); err != nil {
+		t.Errorf("the mark: %v", err)
 	}
 }
 

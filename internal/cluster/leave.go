@@ -17,6 +17,8 @@ const (
 	stepDownTimeout = 20 * time.Second
 	// removedTimeout is for this server to learn that it was removed.
 	removedTimeout = 15 * time.Second
+	// outcomeTimeout is for learning the outcome of a removal once the caller's time has run out.
+	outcomeTimeout = 10 * time.Second
 )
 
 // Leave makes an active node step down, and returns in one sentence what was done. That nothing was needed or possible is not an error:
@@ -175,10 +177,31 @@ func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Removal, requested *se
 		return j.removeSelf(ctx, own)
 	})
 	// Vault 1.21 hangs for good if it learns of its removal while it forwards a request. The other members know the result.
-	if err != nil && requested.initialized && j.isUnlisted(ctx, *requested) {
+	if err != nil && requested.initialized && j.tookEffect(ctx, *requested) {
 		return nil
 	}
 	return err
+}
+
+// tookEffect reports whether the cluster has carried out a removal that this node asked for. It asks even after the end
+// of ctx: a shutdown makes no further attempt, and would leave a removed node without its mark.
+func (j *Joiner) tookEffect(ctx context.Context, requested serverState) bool {
+	if j.isUnlisted(ctx, requested) {
+		return true
+	}
+	if !over(ctx) {
+		return false
+	}
+	err := until(context.WithoutCancel(ctx), outcomeTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
+		// The local server comes first, because the unit that runs at a shutdown reaches no other.
+		if own, err := readState(ctx, j.server); err == nil && j.isRemovedSince(ctx, requested, own) {
+			return true, nil
+		}
+		limited, cancel := context.WithTimeout(ctx, searchTimeout)
+		defer cancel()
+		return j.isUnlisted(limited, requested), nil
+	})
+	return err == nil
 }
 
 // wasRemoved reports whether this node has been a member, and the active node no longer lists it. It does not need the local server.
