@@ -86,16 +86,18 @@ func switchOff(t *testing.T, ctx context.Context, c *imagelab.Cluster, name stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The next boot overwrites the console's log.
-	_, shutdown, _ := strings.Cut(string(console), "Stopping")
-	for line := range strings.Lines(shutdown) {
-		if strings.Contains(line, "hostcheck[") {
-			t.Logf("%s: %s", name, strings.TrimSpace(line))
-		}
-	}
 	for _, part := range want {
 		if !strings.Contains(string(console), part) {
 			t.Errorf("the console of %s does not show %q", name, part)
+		}
+	}
+	if !t.Failed() {
+		return
+	}
+	// The next boot overwrites the console's log.
+	for line := range strings.Lines(string(console)) {
+		if strings.Contains(line, "hostcheck[") {
+			t.Logf("%s: %s", name, strings.TrimSpace(line))
 		}
 	}
 }
