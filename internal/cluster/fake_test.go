@@ -477,6 +477,18 @@ func TestRetireAfterAnElection(t *testing.T) {
 	}
 }
 
+// allowRemoval makes a server answer as a standby that its cluster of three can lose. It returns the other two members.
+func allowRemoval(answers map[string]any) []object {
+	others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
+	answers["sys/health"] = fakeHealth(true, false)
+	answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
+	answers["sys/storage/raft/autopilot/state"] = threeAlive()
+	answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+	answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
+	answers["sys/storage/raft/remove-peer"] = object{}
+	return others
+}
+
 func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 	for name, c := range map[string]struct{ timeRunsOut, removed bool }{
 		"in time":                               {removed: true},
@@ -488,14 +500,8 @@ func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 			defer cancel()
 			own, leader, id := pair(t)
 			id.Join.Leaders = nil // the addresses in node.hcl may be long gone
-			others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
-			own.answers["sys/health"] = fakeHealth(true, false)
 			own.answers["sys/leader"] = object{"leader_address": leader.url}
-			own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
-			own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
-			own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
-			own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
-			own.answers["sys/storage/raft/remove-peer"] = object{}
+			others := allowRemoval(own.answers)
 			own.after["sys/storage/raft/remove-peer"] = func() {
 				own.answers["sys/health"] = http.StatusInternalServerError
 				if c.timeRunsOut {
@@ -528,17 +534,8 @@ func TestRetireWhoseTimeRunsOutAsksItsOwnServer(t *testing.T) {
 	id.Join.Leaders = nil
 	gone := fakeHealth(true, true)
 	gone["removed_from_cluster"] = true
-	own.answers["sys/health"] = fakeHealth(true, false)
 	own.answers["sys/leader"] = object{}
-	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{
-		{"node_id": "b", "address": "10.0.0.2:8201", "voter": true},
-		{"node_id": "c", "address": "10.0.0.3:8201", "voter": true},
-		{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true},
-	}}}}
-	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
-	own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
-	own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
-	own.answers["sys/storage/raft/remove-peer"] = object{}
+	allowRemoval(own.answers)
 	own.after["sys/storage/raft/remove-peer"] = func() {
 		own.answers["sys/health"] = gone
 		cancel()
