@@ -92,7 +92,8 @@ func leave(ctx context.Context, retire bool, how cluster.Retirement) error {
 }
 
 const (
-	// shutdownTime is what a retirement may take of leaveTime. The rest is for stepping down if the retirement fails.
+	// shutdownTime is what a retirement may take of leaveTime. The rest is for learning the outcome of a late removal,
+	// and for stepping down if the retirement fails.
 	shutdownTime = 28 * time.Second
 	// shutdownWait is how long to wait for another node that is being removed.
 	shutdownWait = 12 * time.Second

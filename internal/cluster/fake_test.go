@@ -528,26 +528,37 @@ func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 
 // At a shutdown, the unit reaches only the local server.
 func TestRetireWhoseTimeRunsOutAsksItsOwnServer(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	own, _, id := pair(t)
-	id.Join.Leaders = nil
-	gone := fakeHealth(true, true)
-	gone["removed_from_cluster"] = true
-	own.answers["sys/leader"] = object{}
-	allowRemoval(own.answers)
-	own.after["sys/storage/raft/remove-peer"] = func() {
-		own.answers["sys/health"] = gone
-		cancel()
-	}
-	j := joinerOf(t, own, id, func(o *Options) {
-		o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Minute
-	})
-	if err := j.Retire(ctx, now(func(string) {})); err != nil {
-		t.Error(err)
-	}
-	if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); err != nil {
-		t.Errorf("the mark: %v", err)
+	for name, showRemoval := range map[string]func(answers map[string]any, others []object){
+		"Vault reports the removal": func(answers map[string]any, _ []object) {
+			gone := fakeHealth(true, true)
+			gone["removed_from_cluster"] = true
+			answers["sys/health"] = gone
+		},
+		"OpenBao only forwards the list of members": func(answers map[string]any, others []object) {
+			answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			own, _, id := pair(t)
+			id.Join.Leaders = nil
+			own.answers["sys/leader"] = object{}
+			others := allowRemoval(own.answers)
+			own.after["sys/storage/raft/remove-peer"] = func() {
+				showRemoval(own.answers, others)
+				cancel()
+			}
+			j := joinerOf(t, own, id, func(o *Options) {
+				o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Minute
+			})
+			if err := j.Retire(ctx, now(func(string) {})); err != nil {
+				t.Error(err)
+			}
+			if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); err != nil {
+				t.Errorf("the mark: %v", err)
+			}
+		})
 	}
 }
 

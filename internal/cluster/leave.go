@@ -194,7 +194,7 @@ func (j *Joiner) tookEffect(ctx context.Context, requested serverState) bool {
 	}
 	err := until(context.WithoutCancel(ctx), outcomeTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
 		// The local server comes first, because the unit that runs at a shutdown reaches no other.
-		if own, err := readState(ctx, j.server); err == nil && j.isRemovedSince(ctx, requested, own) {
+		if j.ownServerShowsRemoval(ctx, requested) {
 			return true, nil
 		}
 		limited, cancel := context.WithTimeout(ctx, searchTimeout)
@@ -202,6 +202,21 @@ func (j *Joiner) tookEffect(ctx context.Context, requested serverState) bool {
 		return j.isUnlisted(limited, requested), nil
 	})
 	return err == nil
+}
+
+// ownServerShowsRemoval needs only the local server. Vault reports its removal. OpenBao does not, but still forwards the
+// request for the members.
+func (j *Joiner) ownServerShowsRemoval(ctx context.Context, requested serverState) bool {
+	own, err := readState(ctx, j.server)
+	if err != nil {
+		return false
+	}
+	if j.isRemovedSince(ctx, requested, own) {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	return !j.lists(ctx)
 }
 
 // wasRemoved reports whether this node has been a member, and the active node no longer lists it. It does not need the local server.
