@@ -81,7 +81,7 @@ func (j *Joiner) removeSelf(ctx context.Context, before serverState) error {
 			return false, err
 		}
 		if failure != nil {
-			return j.isRemovedSince(ctx, before, now), nil
+			return j.isRemovedSince(ctx, before, now) || !j.lists(ctx), nil
 		}
 		return now.removed || now.sealed || !j.lists(ctx), nil
 	})

@@ -534,7 +534,7 @@ func TestRetireWhoseTimeRunsOutAsksItsOwnServer(t *testing.T) {
 			gone["removed_from_cluster"] = true
 			answers["sys/health"] = gone
 		},
-		"OpenBao only forwards the list of members": func(answers map[string]any, others []object) {
+		"OpenBao only lists the members": func(answers map[string]any, others []object) {
 			answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
 		},
 	} {
@@ -559,6 +559,27 @@ func TestRetireWhoseTimeRunsOutAsksItsOwnServer(t *testing.T) {
 				t.Errorf("the mark: %v", err)
 			}
 		})
+	}
+}
+
+// OpenBao does not report its removal, and at a shutdown no other server is in reach.
+func TestRetireWhoseResponseIsLostReadsTheMembers(t *testing.T) {
+	own, _, id := pair(t)
+	id.Join.Leaders = nil
+	own.answers["sys/leader"] = object{}
+	others := allowRemoval(own.answers)
+	own.answers["sys/storage/raft/remove-peer"] = http.StatusInternalServerError
+	own.after["sys/storage/raft/remove-peer"] = func() {
+		own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+	}
+	j := joinerOf(t, own, id, func(o *Options) {
+		o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Minute
+	})
+	if err := j.Retire(t.Context(), now(func(string) {})); err != nil {
+		t.Error(err)
+	}
+	if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); err != nil {
+		t.Errorf("the mark: %v", err)
 	}
 }
 

@@ -204,8 +204,8 @@ func (j *Joiner) tookEffect(ctx context.Context, requested serverState) bool {
 	return err == nil
 }
 
-// ownServerShowsRemoval needs only the local server. Vault reports its removal. OpenBao does not, but still forwards the
-// request for the members.
+// ownServerShowsRemoval needs only the local server. Vault reports its removal. OpenBao does not, but still lists the
+// members.
 func (j *Joiner) ownServerShowsRemoval(ctx context.Context, requested serverState) bool {
 	own, err := readState(ctx, j.server)
 	if err != nil {
