@@ -17,8 +17,9 @@ parameters:
     type: duration
     default: 24h
     description: >
-      The maximum lifetime of tokens and leases, renewals included (the server's own default is 768h). A mount
-      that needs more, such as a certificate authority, can be tuned to it. The server block of node.hcl can lower it.
+      The maximum lifetime of tokens and leases on mounts that set none of their own (the server's own default is
+      768h). It is no bound: a mount can be tuned to more, as a certificate authority must be. The server block of
+      node.hcl can lower it.
   - name: upload_timeout
     type: duration
     default: 2h
@@ -341,13 +342,14 @@ controls:
       - server_settings: {path: "${server.config}", topic: plugins}
 
   - id: vault-leases-bounded
-    title: Default and maximum lease TTLs are short
+    title: The lease TTLs that mounts inherit are at most those of the image
     severity: must
     stage: boot
     guide: [B23]
     rationale: >
-      A leaked token or secret is useful only until it expires. The server's default for both TTLs is 32 days. A
-      mount that needs more can be tuned, which the audit log records.
+      A leaked token or secret is useful only until it expires. The server's default for both TTLs is 32 days. These
+      values are no bound: a mount that is tuned to more issues longer leases, and a periodic token can be renewed for
+      ever. The audit log records a tune, but this control does not see it.
     fix: set the parameters default_lease_ttl and max_lease_ttl, and bake again
     resources:
       - vault_config:

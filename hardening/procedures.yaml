@@ -93,15 +93,15 @@ controls:
     stage: image
     guide: [B23]
     rationale: >
-      The server's configuration sets the default and the maximum TTL. Each mount and role can set its own within
-      these limits, in the server's data, which the host cannot read.
+      The server's configuration sets the default and the maximum TTL. A mount can be tuned to longer ones, and a
+      periodic token can be renewed for ever. Both are in the server's data, which the host does not check.
     fix: tune the mounts and roles that issue long-lived tokens, leases or certificates
     resources:
       - procedure:
           name: lifetimes
           reason: >-
-            review the TTLs of mounts and roles; the evidence is the configuration as code, and the values in sys/auth
-            and sys/mounts
+            review the TTLs of mounts and roles, which can exceed the server's max_lease_ttl; the evidence is the
+            configuration as code, and the values in sys/auth and sys/mounts
 
   - id: policies-least-privilege
     title: Policies follow the principle of least privilege

@@ -243,13 +243,13 @@ checks:
       Every account can read the command lines of all processes.
 
   - id: leases-short
-    title: Default and maximum lease TTLs are at most 768h
+    title: The lease TTLs that mounts inherit are at most 768h
     severity: should
     guide: [B23]
     same_as: vault-leases-bounded
     rationale: >-
       A leaked token can be used until it expires. Roles and mounts should set much shorter TTLs than the server's
-      default of 768h.
+      default of 768h. A mount can also be tuned to longer ones, which this check does not see.
 
   - id: remote-login-absent
     title: The host has no SSH server or other remote shell

@@ -69,7 +69,7 @@ func (s Settings) Answer(flag string) string {
 	return s.Answers[flag][0]
 }
 
-// LeaseLimit returns the longest life of a lease or a token, for the comments in new files.
+// LeaseLimit returns the maximum TTL of mounts that are not tuned, for the comments in new files.
 func (s Settings) LeaseLimit() string { return cmp.Or(s.Parameters["max_lease_ttl"], "24h") }
 
 // LogsCA contains the private CA of the log receiver.

@@ -87,7 +87,7 @@ func TestDefaultsAreShownAndTheirCommentsWork(t *testing.T) {
 	}
 	usual := must.Get(bake.Expected("prod")).Parameters
 	inventory := string(must.Get(os.ReadFile("prod/libvirt.hcl")))
-	if !strings.Contains(inventory, "end after "+usual["max_lease_ttl"]+" at the latest") || usual["log_port"] != usualLogPort {
+	if !strings.Contains(inventory, "end after "+usual["max_lease_ttl"]+", unless you tune") || usual["log_port"] != usualLogPort {
 		t.Errorf("the parameters are %v, and the inventory is\n%s", usual, inventory)
 	}
 	replace(t, "prod/"+bake.TemplateFile, `# max_lease_ttl = "`+usual["max_lease_ttl"], `max_lease_ttl = "768h`)
