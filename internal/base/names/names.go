@@ -1,4 +1,4 @@
-// Package names checks names that become part of a URL.
+// Package names checks names that become part of a URL, and gives a node its name.
 package names
 
 import (
