@@ -42,9 +42,10 @@ operator, and renews nothing.
 The nodes record an operator's name with each request. The role is one of these:
 
   reader     status, logs, support and probe
-  holder     also fetch a key share, unseal, and approve a rekey
+  fetcher    a reader who may also download backups and audit logs, which stay encrypted
+  holder     a reader who may also fetch a key share, unseal, and approve a rekey
   operator   also snapshot, restart, reboot and reload
-  admin      also recover and reset
+  admin      all of these, and recover and reset
 
 To revoke an operator's certificate, add the serial number that issue prints to operator.revoked in node.hcl.`,
 		Example: `  imagebuild certificate issue operators --name alice --role admin --output alice.pem
@@ -54,8 +55,8 @@ To revoke an operator's certificate, add the serial number that issue prints to 
 		RunE: f.run,
 	}
 	c.Flags().StringVar(&f.name, "name", "", "the `NAME` of the operator")
-	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, holder, operator or admin")
-	commandline.Complete(c, "role", "reader", "holder", "operator", "admin")
+	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, fetcher, holder, operator or admin")
+	commandline.Complete(c, "role", "reader", "fetcher", "holder", "operator", "admin")
 	c.Flags().StringArrayVar(&f.logins, "login", nil, "a DNS `NAME` that a login of the server accepts; repeatable")
 	c.Flags().StringVar(&f.lifetime, "lifetime", f.lifetime, "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
 	c.Flags().StringVar(&f.request, "request", "", "certify the key of the signing request in `FILE`")

@@ -56,7 +56,7 @@ const (
 const (
 	Archives = "archives" // lists the archives, with their manifests
 	Download = "download" // returns one archive, encrypted as it is stored
-	Record   = "record"   // notes a copy or a rehearsal, and replaces the result beside the rehearsed archive
+	Record   = "record"   // notes a copy or an admin's rehearsal, and replaces the result beside the rehearsed archive
 
 	LatestStored = "latest-stored" // lists the newest archives in the object stores
 )
@@ -139,9 +139,9 @@ func Operations() []Operation {
 		{Escrow, Admin, Reads, "binding", time.Minute},
 		{Unlock, Admin, Destroys, "binding", 15 * time.Minute},
 
-		{Archives, Admin, Reads, "archive", 5 * time.Minute},
-		{Download, Admin, Reads, "archive", 3 * time.Hour},
-		{Record, Admin, Destroys, "archive", 5 * time.Minute},
+		{Archives, Fetcher, Reads, "archive", 5 * time.Minute},
+		{Download, Fetcher, Reads, "archive", 3 * time.Hour},
+		{Record, Fetcher, Destroys, "archive", 5 * time.Minute},
 	}
 }
 

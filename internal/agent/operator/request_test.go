@@ -19,7 +19,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for _, op := range operator.Operations() {
 		got[op.Role] += op.Name + " "
 		adminChanges := op.Role == operator.Admin && op.Effect != operator.Reads
-		if (op.Effect == operator.Destroys) != adminChanges {
+		if op.Role != operator.Fetcher && (op.Effect == operator.Destroys) != adminChanges {
 			t.Errorf("%s: exactly the changes of an admin must name the node and the boot", op.Name)
 		}
 		if op.Role == operator.Reader && op.Effect != operator.Reads {
@@ -29,11 +29,33 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe latest-stored ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "convene recover reset set-clock announce escrow unlock archives download record ",
+		operator.Admin:    "convene recover reset set-clock announce escrow unlock ",
+		operator.Fetcher:  "archives download record ",
 		operator.Holder:   "seal attest identify shares receipt deposit deposits unseal ceremony approve remember forget rekey-backup expect-rekey ",
 	} {
 		if got[role] != want {
 			t.Errorf("%s: got %q, want %q", role, got[role], want)
+		}
+	}
+}
+
+func TestOnlyAnAdminIncludesAFetcher(t *testing.T) {
+	for role, want := range map[operator.Role]string{
+		operator.Reader:   "reader ",
+		operator.Fetcher:  "reader fetcher ",
+		operator.Holder:   "reader holder ",
+		operator.Operator: "reader holder operator ",
+		operator.Admin:    "reader fetcher holder operator admin ",
+		"auditor":         "",
+	} {
+		got := ""
+		for _, other := range append(operator.Roles(), "auditor") {
+			if role.Includes(other) {
+				got += string(other) + " "
+			}
+		}
+		if got != want {
+			t.Errorf("%s includes %q, want %q", role, got, want)
 		}
 	}
 }

@@ -7,33 +7,39 @@ import (
 	"strings"
 )
 
-// Role determines the operations that a client may request. Each role includes the weaker ones.
+// Role determines the operations that a client may request.
 type Role string
 
-// The roles, from the weakest.
+// The roles. Each includes those above it, but only an admin includes a fetcher, and a fetcher only a reader.
 const (
 	Reader   Role = "reader"
-	Holder   Role = "holder" // of a key share
+	Fetcher  Role = "fetcher" // of backups and of the audit trail, which it cannot decrypt
+	Holder   Role = "holder"  // of a key share
 	Operator Role = "operator"
 	Admin    Role = "admin"
 )
 
 // Roles lists the roles, from the weakest.
-func Roles() []Role { return []Role{Reader, Holder, Operator, Admin} }
+func Roles() []Role { return []Role{Reader, Fetcher, Holder, Operator, Admin} }
+
+var includedRoles = map[Role][]Role{
+	Reader:   {Reader},
+	Fetcher:  {Reader, Fetcher},
+	Holder:   {Reader, Holder},
+	Operator: {Reader, Holder, Operator},
+	Admin:    Roles(),
+}
 
 // ParseRole returns the role with a name.
 func ParseRole(name string) (Role, error) {
 	if !slices.Contains(Roles(), Role(name)) {
-		return "", fmt.Errorf("%q is not a role: use reader, holder, operator or admin", name)
+		return "", fmt.Errorf("%q is not a role: use reader, fetcher, holder, operator or admin", name)
 	}
 	return Role(name), nil
 }
 
 // Includes reports whether r may do all that other may. An unknown role includes none, and is included in none.
-func (r Role) Includes(other Role) bool {
-	needed := slices.Index(Roles(), other)
-	return needed >= 0 && slices.Index(Roles(), r) >= needed
-}
+func (r Role) Includes(other Role) bool { return slices.Contains(includedRoles[r], other) }
 
 // unitPrefix keeps a department that happens to be called "admin" from being a role.
 const unitPrefix = "strongroom:"
@@ -41,10 +47,10 @@ const unitPrefix = "strongroom:"
 // Unit is the organizational unit (OU) that grants the role in the subject of a certificate.
 func (r Role) Unit() string { return unitPrefix + string(r) }
 
-// Units are the organizational units of a new certificate. A holder is a reader to nodes that do not know the role.
+// Units are the organizational units of a new certificate. A holder or a fetcher is a reader to nodes that do not know the role.
 func (r Role) Units() []string {
-	if r == Holder {
-		return []string{Reader.Unit(), Holder.Unit()}
+	if r == Holder || r == Fetcher {
+		return []string{Reader.Unit(), r.Unit()}
 	}
 	return []string{r.Unit()}
 }

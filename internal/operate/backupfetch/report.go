@@ -14,19 +14,28 @@ import (
 // Report tells the nodes of the newest copy in a directory, and of the latest rehearsal there. Each node remembers both, so
 // that any of them may be lost. They take turns, because they may write the same object.
 func Report(ctx context.Context, nodes []*nodeclient.Node, directory string, newest snapshot.Manifest) error {
-	news := messages.RecordParameters{ClusterID: newest.ClusterID, Fetched: newest.Taken}
-	news.Rehearsal = latestRehearsal(ctx, directory, newest)
+	rehearsal := latestRehearsal(ctx, directory, newest)
 	var errs []error
 	for _, n := range nodes {
-		hello, err := n.Hello(ctx)
-		if err == nil {
-			_, err = nodeclient.Call[struct{}](ctx, n, operator.Record, news, nodeclient.Options{Expect: hello.Node})
-		}
-		if err != nil {
+		if err := reportTo(ctx, n, newest, rehearsal); err != nil {
 			errs = append(errs, fmt.Errorf("report to %s: %w", n.Address, explain(err)))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// reportTo leaves the rehearsal out for a fetcher, who cannot have run it.
+func reportTo(ctx context.Context, n *nodeclient.Node, newest snapshot.Manifest, rehearsal *snapshot.Rehearsal) error {
+	hello, err := n.Hello(ctx)
+	if err != nil {
+		return err
+	}
+	news := messages.RecordParameters{ClusterID: newest.ClusterID, Fetched: newest.Taken}
+	if hello.Client.Role.Includes(operator.Admin) {
+		news.Rehearsal = rehearsal
+	}
+	_, err = nodeclient.Call[struct{}](ctx, n, operator.Record, news, nodeclient.Options{Expect: hello.Node})
+	return err
 }
 
 // latestRehearsal returns nil if the directory has none for the cluster of a manifest.

@@ -134,7 +134,11 @@ func (a Archivist) download(ctx context.Context, call *worker.Call, p messages.D
 	return messages.Downloaded{Found: true}, err
 }
 
-func (a Archivist) record(ctx context.Context, _ *worker.Call, p messages.RecordParameters) (struct{}, error) {
+func (a Archivist) record(ctx context.Context, call *worker.Call, p messages.RecordParameters) (struct{}, error) {
+	if p.Rehearsal != nil && !call.Client.Role.Includes(operator.Admin) {
+		return struct{}{}, operator.Errorf(operator.Forbidden, "use a certificate with the role admin",
+			"only an admin can record a restore test, and the certificate of %q has the role %q", call.Client.Name, call.Client.Role)
+	}
 	var errs []error
 	if r := p.Rehearsal; r != nil {
 		sinks, err := a.sinksFor(r.Archive)

@@ -116,11 +116,11 @@ func (r raw) request() string {
 func TestEachRoleAgainstEachOperation(t *testing.T) {
 	site, n, calls := counting(t)
 	var want []operator.Count
-	for rank, role := range operator.Roles() {
+	for _, role := range operator.Roles() {
 		c := site.Client(n, role)
 		for _, op := range operator.Operations() {
 			code, runs := operator.Forbidden, int32(0)
-			if rank >= slices.Index(operator.Roles(), op.Role) {
+			if role.Includes(op.Role) {
 				code, runs = "ok", 1
 			}
 			calls.Store(0)
