@@ -191,20 +191,40 @@ func (s *Bucket) PutNew(ctx context.Context, name string, content []byte) error 
 	return s.put(ctx, &s3.PutObjectInput{Key: sdk.String(s.Prefix + name), IfNoneMatch: sdk.String("*")}, content)
 }
 
+// Folder implements [objectstore.Store].
+func (s *Bucket) Folder(name string) objectstore.Store {
+	folder := *s
+	folder.Prefix += name + "/"
+	return &folder
+}
+
+// Folders implements [objectstore.Store].
+func (s *Bucket) Folders(ctx context.Context) ([]string, error) {
+	_, folders, err := s.list(ctx)
+	return folders, err
+}
+
 // List implements [objectstore.Store].
 func (s *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
-	var out []objectstore.Object
+	objects, _, err := s.list(ctx)
+	return objects, err
+}
+
+func (s *Bucket) list(ctx context.Context) (objects []objectstore.Object, folders []string, _ error) {
 	pages := s3.NewListObjectsV2Paginator(s.Client, &s3.ListObjectsV2Input{Bucket: &s.Bucket, Prefix: &s.Prefix, Delimiter: sdk.String("/")})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, storeError(err)
+			return nil, nil, storeError(err)
+		}
+		for _, p := range page.CommonPrefixes {
+			folders = append(folders, objectstore.FolderName(s.Prefix, sdk.ToString(p.Prefix)))
 		}
 		for _, o := range page.Contents {
-			out = append(out, objectstore.Object{Name: strings.TrimPrefix(sdk.ToString(o.Key), s.Prefix), Size: sdk.ToInt64(o.Size)})
+			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(sdk.ToString(o.Key), s.Prefix), Size: sdk.ToInt64(o.Size)})
 		}
 	}
-	return out, nil
+	return objects, folders, nil
 }
 
 // Open implements [objectstore.Store].

@@ -109,20 +109,40 @@ func (a *Bucket) PutNew(ctx context.Context, name string, content []byte) error 
 	return storeError(err)
 }
 
+// Folder implements [objectstore.Store].
+func (a *Bucket) Folder(name string) objectstore.Store {
+	folder := *a
+	folder.Prefix += name + "/"
+	return &folder
+}
+
+// Folders implements [objectstore.Store].
+func (a *Bucket) Folders(ctx context.Context) ([]string, error) {
+	_, folders, err := a.list(ctx)
+	return folders, err
+}
+
 // List implements [objectstore.Store].
 func (a *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
-	var out []objectstore.Object
+	objects, _, err := a.list(ctx)
+	return objects, err
+}
+
+func (a *Bucket) list(ctx context.Context) (objects []objectstore.Object, folders []string, _ error) {
 	pages := a.Client.NewListBlobsHierarchyPager("/", &container.ListBlobsHierarchyOptions{Prefix: &a.Prefix})
 	for pages.More() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, storeError(err)
+			return nil, nil, storeError(err)
+		}
+		for _, p := range page.Segment.BlobPrefixes {
+			folders = append(folders, objectstore.FolderName(a.Prefix, *p.Name))
 		}
 		for _, b := range page.Segment.BlobItems {
-			out = append(out, objectstore.Object{Name: strings.TrimPrefix(*b.Name, a.Prefix), Size: *b.Properties.ContentLength})
+			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(*b.Name, a.Prefix), Size: *b.Properties.ContentLength})
 		}
 	}
-	return out, nil
+	return objects, folders, nil
 }
 
 // Open implements [objectstore.Store].

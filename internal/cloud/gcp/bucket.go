@@ -175,18 +175,36 @@ func (g *Bucket) PutNew(ctx context.Context, name string, content []byte) error 
 	return g.put(ctx, name, url.Values{"ifGenerationMatch": {"0"}}, content)
 }
 
+// Folder implements [objectstore.Store].
+func (g *Bucket) Folder(name string) objectstore.Store {
+	folder := *g
+	folder.Prefix += name + "/"
+	return &folder
+}
+
+// Folders implements [objectstore.Store].
+func (g *Bucket) Folders(ctx context.Context) ([]string, error) {
+	_, folders, err := g.list(ctx)
+	return folders, err
+}
+
 // List implements [objectstore.Store].
 func (g *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
-	query := url.Values{"prefix": {g.Prefix}, "delimiter": {"/"}, "fields": {"nextPageToken,items(name,size)"}}
-	var out []objectstore.Object
+	objects, _, err := g.list(ctx)
+	return objects, err
+}
+
+func (g *Bucket) list(ctx context.Context) (objects []objectstore.Object, folders []string, _ error) {
+	query := url.Values{"prefix": {g.Prefix}, "delimiter": {"/"}, "fields": {"nextPageToken,prefixes,items(name,size)"}}
 	for {
 		response, err := g.do(ctx, http.MethodGet, g.address("", "", query), http.Header{}, nil)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		var page struct {
-			Next  string `json:"nextPageToken"`
-			Items []struct {
+			Next     string   `json:"nextPageToken"`
+			Prefixes []string `json:"prefixes"`
+			Items    []struct {
 				Name string `json:"name"`
 				Size int64  `json:"size,string"`
 			} `json:"items"`
@@ -194,13 +212,16 @@ func (g *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
 		err = json.NewDecoder(text.Limit(response.Body, text.MaxFile)).Decode(&page)
 		response.Body.Close()
 		if err != nil {
-			return nil, fmt.Errorf("cannot parse the listing: %w", err)
+			return nil, nil, fmt.Errorf("cannot parse the listing: %w", err)
+		}
+		for _, p := range page.Prefixes {
+			folders = append(folders, objectstore.FolderName(g.Prefix, p))
 		}
 		for _, o := range page.Items {
-			out = append(out, objectstore.Object{Name: strings.TrimPrefix(o.Name, g.Prefix), Size: o.Size})
+			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(o.Name, g.Prefix), Size: o.Size})
 		}
 		if page.Next == "" {
-			return out, nil
+			return objects, folders, nil
 		}
 		query.Set("pageToken", page.Next)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"time"
 )
 
@@ -17,6 +18,10 @@ type Store interface {
 	List(ctx context.Context) ([]Object, error)
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	Remove(ctx context.Context, name string) error
+	// Folder returns the store of a folder in this one, which need not exist. List does not return a folder's objects.
+	Folder(name string) Store
+	// Folders returns the names of the folders, in any order.
+	Folders(ctx context.Context) ([]string, error)
 }
 
 // Bucket is a store that several nodes share, so that it can also hold a lock.
@@ -62,3 +67,25 @@ const (
 	// MaxAbort bounds the cleanup after a failed upload.
 	MaxAbort = 30 * time.Second
 )
+
+// Put writes an object that is in memory.
+func Put(ctx context.Context, s Store, name string, content []byte) error {
+	u, err := s.Create(ctx, name)
+	if err != nil {
+		return err
+	}
+	if _, err := u.Write(content); err != nil {
+		u.Abort()
+		return err
+	}
+	if err := u.Commit(); err != nil {
+		u.Abort()
+		return err
+	}
+	return nil
+}
+
+// FolderName returns the name of the folder that a listing below a prefix has returned as a longer prefix.
+func FolderName(prefix, listed string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(listed, prefix), "/")
+}

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"github.com/strongroom/strongroom/internal/cloud/azure"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 // blobs is a small Blob service.
@@ -120,20 +120,14 @@ func azureResponse(w http.ResponseWriter, status int, code string) {
 
 // list has pages of two.
 func (b *blobs) list(w http.ResponseWriter, q url.Values) {
-	var names []string
-	for name := range b.there {
-		if rest, ok := strings.CutPrefix(name, q.Get("prefix")); ok && (q.Get("delimiter") == "" || !strings.Contains(rest, q.Get("delimiter"))) && name > q.Get("marker") {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	next := ""
-	if len(names) > 2 {
-		names, next = names[:2], names[1]
-	}
+	names, next := listingPage(b.there, q.Get("prefix"), q.Get("delimiter"), q.Get("marker"))
 	w.Header().Set("Content-Type", "application/xml")
 	fmt.Fprint(w, "\xef\xbb\xbf<?xml version=\"1.0\" encoding=\"utf-8\"?><EnumerationResults ServiceEndpoint=\"https://x/\" ContainerName=\"backup\"><Blobs>")
 	for _, name := range names {
+		if strings.HasSuffix(name, "/") {
+			fmt.Fprintf(w, "<BlobPrefix><Name>%s</Name></BlobPrefix>", name)
+			continue
+		}
 		fmt.Fprintf(w, "<Blob><Name>%s</Name><Properties><Content-Length>%d</Content-Length><BlobType>BlockBlob</BlobType></Properties></Blob>", name, len(b.there[name]))
 	}
 	fmt.Fprintf(w, "</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", next)
@@ -170,7 +164,7 @@ func TestAzureBlobFails(t *testing.T) {
 			}
 			return true
 		}
-		if err := put(t.Context(), b.sink("eyJ.token"), "large", random(3*testPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 500") || len(b.there) > 0 {
+		if err := objectstore.Put(t.Context(), b.sink("eyJ.token"), "large", random(3*testPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 500") || len(b.there) > 0 {
 			t.Errorf("%s: %d blobs, %v", step, len(b.there), err)
 		}
 	}

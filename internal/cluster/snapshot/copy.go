@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 // Has reports whether the directory contains an archive that matches its own manifest.
@@ -31,6 +34,7 @@ func (f File) Copy(ctx context.Context, m Manifest, download func(io.Writer) err
 	if _, err := ParseManifest(manifest, m.Archive); err != nil {
 		return err
 	}
+	atomicfile.RemoveAbandoned(f.Directory, abandoned)
 	file, err := f.create(m.Archive)
 	if err != nil {
 		return err
@@ -47,7 +51,7 @@ func (f File) Copy(ctx context.Context, m Manifest, download func(io.Writer) err
 	if err := file.Commit(); err != nil {
 		return err
 	}
-	return put(ctx, f, m.Archive+manifestSuffix, manifest)
+	return objectstore.Put(ctx, f, m.Archive+manifestSuffix, manifest)
 }
 
 var errNotAsManifest = errors.New("the archive differs from what its manifest describes")

@@ -28,6 +28,11 @@ const abandoned = time.Hour
 
 // Create implements [Sink]. It also deletes partial files of interrupted runs.
 func (f File) Create(_ context.Context, name string) (Upload, error) {
+	atomicfile.RemoveAbandoned(f.Directory, abandoned)
+	return f.upload(name)
+}
+
+func (f File) upload(name string) (Upload, error) {
 	file, err := f.create(name)
 	if err != nil {
 		return nil, err
@@ -36,10 +41,9 @@ func (f File) Create(_ context.Context, name string) (Upload, error) {
 }
 
 func (f File) create(name string) (*atomicfile.File, error) {
-	if err := os.MkdirAll(f.Directory, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(f.Directory, 0o700); err != nil {
 		return nil, err
 	}
-	atomicfile.RemoveAbandoned(f.Directory, abandoned)
 	return atomicfile.Create(filepath.Join(f.Directory, name), 0o600, atomicfile.Durable)
 }
 
@@ -93,4 +97,36 @@ func (f File) Remove(_ context.Context, name string) error {
 		return nil
 	}
 	return err
+}
+
+// Folder implements [Sink].
+func (f File) Folder(name string) Sink { return folder{File{filepath.Join(f.Directory, name)}} }
+
+// Folders implements [Sink].
+func (f File) Folders(context.Context) ([]string, error) {
+	entries, err := os.ReadDir(f.Directory)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, e := range entries {
+		if e.IsDir() || e.Type() == fs.ModeSymlink {
+			names = append(names, e.Name())
+		}
+	}
+	return names, nil
+}
+
+// folder may get thousands of files in one run. It therefore deletes partial files when it is listed, and not before
+// each new file.
+type folder struct{ File }
+
+func (f folder) Create(_ context.Context, name string) (Upload, error) { return f.upload(name) }
+
+func (f folder) List(ctx context.Context) ([]Object, error) {
+	atomicfile.RemoveAbandoned(f.Directory, abandoned)
+	return f.File.List(ctx)
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 // gcpPart is the smallest part of a resumable upload: https://docs.cloud.google.com/storage/docs/performing-resumable-uploads
@@ -157,21 +157,17 @@ func (g *fakeGCP) part(w http.ResponseWriter, r *http.Request, s *session, body 
 // list has pages of two.
 func (g *fakeGCP) list(w http.ResponseWriter, q url.Values) {
 	page := struct {
-		Next  string              `json:"nextPageToken,omitempty"`
-		Items []map[string]string `json:"items"`
+		Next     string              `json:"nextPageToken,omitempty"`
+		Prefixes []string            `json:"prefixes,omitempty"`
+		Items    []map[string]string `json:"items"`
 	}{}
-	var names []string
-	for name := range g.objects {
-		if rest, ok := strings.CutPrefix(name, q.Get("prefix")); ok && (q.Get("delimiter") == "" || !strings.Contains(rest, q.Get("delimiter"))) && name > q.Get("pageToken") {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	if len(names) > 2 {
-		names = names[:2]
-		page.Next = names[1]
-	}
+	names, next := listingPage(g.objects, q.Get("prefix"), q.Get("delimiter"), q.Get("pageToken"))
+	page.Next = next
 	for _, name := range names {
+		if strings.HasSuffix(name, "/") {
+			page.Prefixes = append(page.Prefixes, name)
+			continue
+		}
 		page.Items = append(page.Items, map[string]string{"name": name, "size": strconv.Itoa(len(g.objects[name]))})
 	}
 	_ = json.NewEncoder(w).Encode(page)
@@ -211,7 +207,7 @@ func TestGCPBucketContinues(t *testing.T) {
 		return true
 	}
 	content := random(5*gcpPart + 1)
-	if err := put(t.Context(), s, "large", content); err != nil || busy != 0 || g.accepts != 0 || !bytes.Equal(g.objects["vault/prod/large"], content) {
+	if err := objectstore.Put(t.Context(), s, "large", content); err != nil || busy != 0 || g.accepts != 0 || !bytes.Equal(g.objects["vault/prod/large"], content) {
 		t.Errorf("%d bytes, %v", len(g.objects["vault/prod/large"]), err)
 	}
 }
@@ -226,7 +222,7 @@ func TestGCPBucketFails(t *testing.T) {
 		}
 		return true
 	}
-	if err := put(t.Context(), g.sink("ya29.token"), "large", random(3*gcpPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
+	if err := objectstore.Put(t.Context(), g.sink("ya29.token"), "large", random(3*gcpPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
 		t.Errorf("got %v", err)
 	}
 	if len(g.objects) > 0 || len(g.sessions) > 0 {

@@ -25,6 +25,8 @@ const (
 
 // inMemory is a sink for tests that take hundreds of backups.
 type inMemory struct {
+	Sink // Backups use no folders.
+
 	mu       sync.Mutex
 	objects  map[string]string
 	unlisted bool

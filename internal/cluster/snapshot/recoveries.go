@@ -38,7 +38,7 @@ func (r Recoveries) Publish(ctx context.Context, record leftout.Record) error {
 		if slices.Contains(names, name) {
 			return nil
 		}
-		return put(ctx, bucket, name, content)
+		return objectstore.Put(ctx, bucket, name, content)
 	})
 }
 

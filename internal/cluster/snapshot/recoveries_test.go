@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -45,7 +46,7 @@ func TestADamagedCopyOrBucketHidesNoOtherRecord(t *testing.T) {
 		return false
 	}
 	bucket := newBucket(t).sink()
-	must.NoError(t, put(t.Context(), bucket, damaged, []byte("{")))
+	must.NoError(t, objectstore.Put(t.Context(), bucket, damaged, []byte("{")))
 	prod := Recoveries{Cluster: "prod", Sinks: []Sink{refusing.sink(), bucket}}
 	if err := prod.Publish(t.Context(), decision("b", true, 1)); err == nil {
 		t.Error("the refusal is not reported")

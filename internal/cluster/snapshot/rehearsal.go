@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 // RehearsalSchema is the schema of a [Rehearsal].
@@ -55,7 +57,7 @@ func WriteRehearsal(ctx context.Context, s Sink, r Rehearsal) error {
 	if err != nil {
 		return err
 	}
-	if err := put(ctx, s, r.Archive+rehearsalSuffix, append(content, '\n')); err != nil {
+	if err := objectstore.Put(ctx, s, r.Archive+rehearsalSuffix, append(content, '\n')); err != nil {
 		return fmt.Errorf("cannot write the result of the restore test: %w", err)
 	}
 	return nil

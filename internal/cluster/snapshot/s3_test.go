@@ -18,6 +18,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/strongroom/strongroom/internal/cloud/aws"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 const testPart = 64 << 10
@@ -122,7 +123,7 @@ func TestS3Fails(t *testing.T) {
 	} {
 		b := newBucket(t)
 		b.before = fail
-		if err := put(t.Context(), b.sink(), "large", random(3*testPart)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := objectstore.Put(t.Context(), b.sink(), "large", random(3*testPart)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", want, err)
 		}
 		b.before = nil
@@ -173,7 +174,7 @@ func TestS3Endpoint(t *testing.T) {
 		if c.endpoint != "" {
 			options.BaseEndpoint, options.UsePathStyle = &c.endpoint, true
 		}
-		if err := put(t.Context(), &aws.Bucket{Bucket: c.bucket, Client: aws.NewS3Client(options)}, "x", nil); err != nil || got != c.want {
+		if err := objectstore.Put(t.Context(), &aws.Bucket{Bucket: c.bucket, Client: aws.NewS3Client(options)}, "x", nil); err != nil || got != c.want {
 			t.Errorf("%s, %s: %s, %v, want %s", c.region, c.bucket, got, err, c.want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
@@ -170,7 +171,7 @@ func putManifest(ctx context.Context, s Sink, m Manifest) error {
 	if err != nil {
 		return err
 	}
-	if err := put(ctx, s, m.Archive+manifestSuffix, content); err != nil {
+	if err := objectstore.Put(ctx, s, m.Archive+manifestSuffix, content); err != nil {
 		return fmt.Errorf("cannot write the manifest: %w", err)
 	}
 	return nil

@@ -35,20 +35,3 @@ func TrySinks(ctx context.Context, sinks []Sink) error {
 	}
 	return nil
 }
-
-// put writes a small object.
-func put(ctx context.Context, s Sink, name string, content []byte) error {
-	u, err := s.Create(ctx, name)
-	if err != nil {
-		return err
-	}
-	if _, err := u.Write(content); err != nil {
-		u.Abort()
-		return err
-	}
-	if err := u.Commit(); err != nil {
-		u.Abort()
-		return err
-	}
-	return nil
-}

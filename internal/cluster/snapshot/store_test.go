@@ -7,12 +7,14 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // testStore does everything that hostcheck does with a store. An archive has several parts of this size.
@@ -20,6 +22,50 @@ func testStore(t *testing.T, s objectstore.Bucket, part int) {
 	t.Run("backup", func(t *testing.T) { testBackup(t, s, part) })
 	t.Run("interrupted upload", func(t *testing.T) { testInterrupted(t, s, part) })
 	t.Run("conditional write", func(t *testing.T) { testPutNew(t, s) })
+	t.Run("folders", func(t *testing.T) { testFolders(t, s) })
+}
+
+func testFolders(t *testing.T, s Sink) {
+	outer := s.Folder("outer")
+	want := []string{"a", "b", "c"}
+	for _, name := range want {
+		must.NoError(t, objectstore.Put(t.Context(), outer.Folder(name), "one", nil))
+		must.NoError(t, objectstore.Put(t.Context(), outer.Folder(name), "two", nil))
+	}
+	folders, err := outer.Folders(t.Context())
+	slices.Sort(folders)
+	if err != nil || !slices.Equal(folders, want) {
+		t.Errorf("folders: %v, %v", folders, err)
+	}
+	if objects := list(t, outer); len(objects) > 0 {
+		t.Errorf("the objects of folders are listed: %v", objects)
+	}
+	for _, name := range want {
+		must.NoError(t, outer.Folder(name).Remove(t.Context(), "one"))
+		if objects := list(t, outer.Folder(name)); !slices.Equal(objects, []string{"two"}) {
+			t.Errorf("%s contains %v", name, objects)
+		}
+		must.NoError(t, outer.Folder(name).Remove(t.Context(), "two"))
+	}
+}
+
+// listingPage returns two names of objects or folders after a marker, as Google and Azure list them.
+func listingPage(objects map[string][]byte, prefix, delimiter, marker string) (names []string, next string) {
+	for name := range objects {
+		rest, hasPrefix := strings.CutPrefix(name, prefix)
+		if folder, _, isNested := strings.Cut(rest, delimiter); isNested && delimiter != "" {
+			name = prefix + folder + delimiter
+		}
+		if hasPrefix && name > marker {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if len(names) > 2 {
+		return names[:2], names[1]
+	}
+	return names, ""
 }
 
 // testBackup takes archives, reads them back, and deletes the oldest.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -51,7 +52,7 @@ func TestNodesAndWorkstationsTrustTheCAOfTheSink(t *testing.T) {
 		"workstation": someUser.Open,
 	} {
 		t.Run(place, func(t *testing.T) {
-			must.NoError(t, put(t.Context(), must.Get(open(sinkAt(store.URL, ca))), place, nil))
+			must.NoError(t, objectstore.Put(t.Context(), must.Get(open(sinkAt(store.URL, ca))), place, nil))
 			requireListFails(t, must.Get(open(sinkAt(store.URL, nil))), "hint: set ca_pem")
 			requireListFails(t, must.Get(open(sinkAt(store.URL, certtest.NewCA(t, certtest.Today()).PEM))), "hint: set ca_pem")
 			byName := strings.Replace(store.URL, "127.0.0.1", "localhost", 1)

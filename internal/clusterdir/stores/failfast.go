@@ -14,14 +14,26 @@ type failFast struct {
 	timeouts *sync.Map
 }
 
+func (s failFast) Folder(name string) objectstore.Store {
+	return failFast{s.Store.Folder(name), s.timeouts}
+}
+
+func (s failFast) Folders(ctx context.Context) ([]string, error) {
+	return unlessTimedOut(ctx, s, s.Store.Folders)
+}
+
 func (s failFast) List(ctx context.Context) ([]objectstore.Object, error) {
+	return unlessTimedOut(ctx, s, s.Store.List)
+}
+
+func unlessTimedOut[T any](ctx context.Context, s failFast, list func(context.Context) ([]T, error)) ([]T, error) {
 	if earlier, hasTimedOut := s.timeouts.Load(s.Name()); hasTimedOut {
 		return nil, earlier.(error)
 	}
 	hadTime := ctx.Err() == nil
-	objects, err := s.Store.List(ctx)
+	listed, err := list(ctx)
 	if err != nil && hadTime && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		s.timeouts.Store(s.Name(), err)
 	}
-	return objects, err
+	return listed, err
 }
