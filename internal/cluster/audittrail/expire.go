@@ -1,0 +1,49 @@
+package audittrail
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+)
+
+// Expire deletes the pieces that are older than keep, and returns their number. Only days from which the store has a
+// piece count towards that age, so a clock that jumps ahead deletes one day more at most. A piece that the store's own
+// rules protect stays. It lists all months, so once a day is enough.
+func (s Store) Expire(ctx context.Context, now time.Time, keep time.Duration) (removed int, err error) {
+	months, err := s.Months(ctx, time.Time{})
+	if err != nil {
+		return 0, err
+	}
+	oldestDay := dayOf(now)
+	var laterDays time.Duration // how many days follow oldestDay
+	for _, month := range slices.Backward(months) {
+		pieces, err := s.List(ctx, month)
+		if err != nil {
+			return removed, err
+		}
+		for _, listed := range slices.Backward(pieces) {
+			itsDay := dayOf(listed.Piece.Last)
+			if itsDay.Before(oldestDay) {
+				oldestDay = itsDay
+				laterDays += day
+			}
+			// The last entry of a day is one day younger than its first.
+			isExpired := laterDays-day >= keep
+			if !isExpired {
+				continue
+			}
+			err := s.Remove(ctx, listed.Piece)
+			if errors.Is(err, objectstore.ErrRetained) {
+				continue
+			}
+			if err != nil {
+				return removed, err
+			}
+			removed++
+		}
+	}
+	return removed, nil
+}
