@@ -1,0 +1,79 @@
+package auditsearch
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+)
+
+// Source is a place that has pieces.
+type Source interface {
+	Name() string
+	Months(ctx context.Context, since time.Time) ([]string, error)
+	List(ctx context.Context, month string) ([]audittrail.Listed, error)
+	GetAll(ctx context.Context, pieces []audittrail.Piece, each func(p audittrail.Piece, content []byte, err error) error) error
+}
+
+// offer is a piece and the sources that have it, in the order in which they are tried.
+type offer struct {
+	piece   audittrail.Piece
+	sources []*download
+}
+
+// listing finds the pieces of all sources.
+type listing struct {
+	sources []*download
+	report  *reporter
+	chains  audittrail.Chains
+}
+
+// offers returns the pieces from the month of since on, by their first entries. It keeps only one month in memory.
+func (l *listing) offers(ctx context.Context, since time.Time) iter.Seq[offer] {
+	return func(yield func(offer) bool) {
+		months := map[string][]*download{}
+		for _, source := range l.sources {
+			names, err := source.Months(ctx, since)
+			if err != nil {
+				l.report.problem(fmt.Errorf("cannot list %s: %w", source.Name(), err))
+			}
+			for _, name := range names {
+				months[name] = append(months[name], source)
+			}
+		}
+		for _, month := range slices.Sorted(maps.Keys(months)) {
+			for _, o := range l.month(ctx, month, months[month]) {
+				if !yield(o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (l *listing) month(ctx context.Context, month string, sources []*download) []offer {
+	var offers []offer
+	index := map[audittrail.Piece]int{}
+	for _, source := range sources {
+		pieces, err := source.List(ctx, month)
+		if err != nil {
+			l.report.problem(fmt.Errorf("cannot list %s of %s: %w", month, source.Name(), err))
+		}
+		for _, listed := range pieces {
+			i, isKnown := index[listed.Piece]
+			if !isKnown {
+				i = len(offers)
+				index[listed.Piece] = i
+				offers = append(offers, offer{piece: listed.Piece})
+				l.chains.Add(listed.Piece)
+			}
+			offers[i].sources = append(offers[i].sources, source)
+		}
+	}
+	slices.SortFunc(offers, func(a, b offer) int { return audittrail.Compare(a.piece, b.piece) })
+	return offers
+}

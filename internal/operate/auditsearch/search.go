@@ -1,0 +1,211 @@
+package auditsearch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+)
+
+// Search is a query over the pieces of one cluster.
+type Search struct {
+	Query
+	Sources    []Source           // the cheapest first
+	Heads      []audittrail.Piece // pieces that are known to have been written
+	KeptSince  time.Time          // older pieces may have expired
+	Identities []age.Identity
+
+	// Problem reports what makes the result incomplete, such as a damaged piece. The search goes on.
+	Problem func(error)
+	// Warn reports what takes no entry from the result.
+	Warn func(string)
+	// BetweenPieces lets the caller write what it has collected. An error ends the search.
+	BetweenPieces func() error
+}
+
+// Summary is what a search has seen.
+type Summary struct {
+	Pieces   int // that were read
+	Problems int // that were reported
+}
+
+// Lines calls each with every entry that matches, in the order of time. A line has the server's bytes, without a newline.
+// An error of each ends the search.
+func (s Search) Lines(ctx context.Context, each func(line []byte) error) (Summary, error) {
+	return s.run(ctx, true, func(f *found) error { return each(f.line) })
+}
+
+// Requests is [Search.Lines] with one call for a request and its response.
+func (s Search) Requests(ctx context.Context, each func(Request) error) (Summary, error) {
+	return s.run(ctx, false, func(f *found) error { return each(f.Request) })
+}
+
+func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) error) (Summary, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	report := &reporter{onProblem: s.Problem, warn: s.Warn}
+	all := listing{report: report}
+	for _, source := range s.Sources {
+		d := &download{Source: source}
+		defer d.close()
+		all.sources = append(all.sources, d)
+	}
+	for _, head := range s.Heads {
+		all.chains.Expect(head)
+	}
+	list, stop := iter.Pull(all.offers(ctx, s.Since))
+	defer stop()
+	m := merge{
+		scanner: scanner{newMatcher(s.Query), keepsLines},
+		loader:  loader{list: list, query: s.Query, identities: s.Identities, report: report},
+		order:   order{emit: emit, waiting: map[string]place{}},
+		report:  report,
+
+		betweenPieces: s.BetweenPieces,
+	}
+	err := m.run(ctx)
+	m.loader.reportOtherKeys()
+	if err != nil {
+		return Summary{Pieces: m.pieces, Problems: report.problems}, err
+	}
+	for more := true; more; { // Later pieces show whether some are missing at the end of the period.
+		_, more = list()
+	}
+	for _, gap := range all.chains.Missing(s.Since, s.Until) {
+		s.reportGap(report, gap)
+	}
+	return Summary{Pieces: m.pieces, Problems: report.problems}, ctx.Err()
+}
+
+func (s Search) reportGap(report *reporter, gap audittrail.Gap) {
+	hasExpired := gap.LastTime.Before(s.KeptSince)
+	switch {
+	case !hasExpired:
+		report.problem(fmt.Errorf("%s", gap))
+	case !s.Since.IsZero() || !gap.After.IsZero():
+		report.warn(gap.String() + ", and older than keep_audit_for")
+	}
+}
+
+// reporter counts the problems.
+type reporter struct {
+	onProblem func(error)
+	warn      func(string)
+	problems  int
+}
+
+func (r *reporter) problem(err error) {
+	r.problems++
+	r.onProblem(err)
+}
+
+// cursor is a piece that is being read.
+type cursor struct {
+	name       string
+	blocks     <-chan chan block
+	found      []*found // of the current block
+	unreadable unreadable
+}
+
+// merge reads all pieces whose times overlap at once, and always takes the oldest of their next entries.
+type merge struct {
+	scanner scanner
+	loader  loader
+	order   order
+	report  *reporter
+	open    []*cursor // each has an entry
+	pieces  int
+
+	betweenPieces func() error
+}
+
+func (m *merge) run(ctx context.Context) error {
+	next, hasNext := m.loader.peek()
+	for ctx.Err() == nil {
+		oldest := m.oldest()
+		isNextsTurn := hasNext && (oldest == nil || next.First.Before(oldest.found[0].Time))
+		var err error
+		switch {
+		case isNextsTurn:
+			err = cmp.Or(m.order.advance(next.First), m.betweenPieces())
+			// After the period, only the responses to its last requests are of interest.
+			hasNext = !m.loader.query.isPast(next.First) || len(m.order.waiting) > 0
+			if hasNext {
+				m.openNext(ctx)
+				next, hasNext = m.loader.peek()
+			}
+		case oldest != nil:
+			err = m.order.add(oldest.found[0])
+			oldest.found[0] = nil
+			oldest.found = oldest.found[1:]
+			m.fill(oldest)
+		default:
+			return m.order.finish()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (m *merge) oldest() *cursor {
+	if len(m.open) == 0 {
+		return nil
+	}
+	return slices.MinFunc(m.open, func(a, b *cursor) int { return a.found[0].Time.Compare(b.found[0].Time) })
+}
+
+func (m *merge) openNext(ctx context.Context) {
+	piece, opened, isOpen := m.loader.take(ctx)
+	if !isOpen {
+		return
+	}
+	m.pieces++
+	c := &cursor{name: piece.Name(), blocks: m.scanner.scan(ctx, piece.Node, opened)}
+	m.open = append(m.open, c)
+	m.fill(c)
+}
+
+// fill waits for the next entry of a piece, or closes the piece.
+func (m *merge) fill(c *cursor) {
+	for len(c.found) == 0 {
+		result, more := <-c.blocks
+		if !more {
+			m.open = slices.DeleteFunc(m.open, func(other *cursor) bool { return other == c })
+			m.reportUnreadable(c)
+			return
+		}
+		b := <-result
+		if b.err != nil {
+			m.report.problem(fmt.Errorf("%s: cannot decompress the rest of it: %w", c.name, b.err))
+		}
+		c.found = b.found
+		c.unreadable.add(b.unreadable)
+	}
+}
+
+func (m *merge) reportUnreadable(c *cursor) {
+	const byHand = "read the piece with age -d and zstd -d: see imagebuild help audit-search"
+	if n := c.unreadable.torn; n > 0 {
+		m.report.warn(fmt.Sprintf("%s has %s, as after a power cut or a full disk", c.name, page.Plural(n, "incomplete entry", "incomplete entries")))
+	}
+	if c.unreadable.jsonx > 0 {
+		m.report.problem(hints.With(fmt.Errorf("%s has entries in the format jsonx, which cannot be searched", c.name), byHand))
+	}
+	if n := c.unreadable.invalid; n > 0 {
+		m.report.problem(hints.With(fmt.Errorf("%s has %s", c.name, page.Plural(n, "line that is no entry", "lines that are no entries")), byHand))
+	}
+	if n := c.unreadable.tooLong; n > 0 {
+		err := fmt.Errorf("%s has %s of more than %d MiB, which cannot be searched", c.name, page.Plural(n, "entry", "entries"), maxLine>>20)
+		m.report.problem(hints.With(err, byHand))
+	}
+}
