@@ -209,7 +209,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
 # Packages with benchmarks. Those that take long run once, in this order.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/image ./internal/image/inspect ./internal/platform/lab
+ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/image/inspect ./internal/platform/lab
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern

@@ -11,7 +11,7 @@ import (
 func TestCommandsFollowTheConventions(t *testing.T) {
 	// These change no cluster and no machine. They may write files, and start temporary machines.
 	commandtest.Conventions(t, newRootCommand(), "../..", []string{
-		"commands", "init", "login", "status",
+		"commands", "init", "login", "status", "audit",
 		"adopt", "controls", "diff", "fleet", "inspect", "lock", "metal", "metal check", "netboot", "netboot serve",
 		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
 		"certificate", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",

@@ -127,7 +127,7 @@ result takes --format, for example --format json.`,
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetVersionTemplate("imagebuild {{.Version}}\n")
 	commandline.Group(root, "Start and keep a cluster",
-		newInitCommand(), newUpCommand(), newStatusCommand(), newLoginCommand(), newDestroyCommand())
+		newInitCommand(), newUpCommand(), newStatusCommand(), newLoginCommand(), newAuditCommand(), newDestroyCommand())
 	commandline.Group(root, "Build images",
 		newControlsCommand(), newLockCommand(), newOverlayCommand(), newMetalCommand(), newNetbootCommand())
 	commandline.Group(root, "Examine images and reports",

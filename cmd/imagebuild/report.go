@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -103,6 +102,5 @@ func wantsColor(out io.Writer) bool {
 	if kind := os.Getenv("TERM"); kind == "" || kind == "dumb" || os.Getenv("NO_COLOR") != "" {
 		return false
 	}
-	f, ok := out.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	return isTerminal(out)
 }
