@@ -121,7 +121,7 @@ controls:
           files: [.ssh/config, .config/doctl/config.yaml, .npmrc]
 
   - id: leaked-secrets-absent
-    title: The image contains no leaked keys, tokens or passwords
+    title: A search of the image finds no keys, tokens or passwords in known formats
     severity: must
     stage: image
     guide: [B8, B16]

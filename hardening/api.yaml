@@ -23,13 +23,14 @@ controls:
       - audit_devices: {name: two, devices: 2, kinds: 2}
 
   - id: api-audit-values-hashed
-    title: Audit devices hash secrets and record every request
+    title: No audit device is set to log raw secrets or to filter requests
     severity: should
     stage: member
     guide: [B10]
     rationale: >
       log_raw writes tokens and secrets in plaintext to a log that is often copied to other systems. A filter or
-      exclusion would let an intruder's requests go unrecorded.
+      exclusion would let an intruder's requests go unrecorded. A mount can still be tuned to log single fields without
+      hashing (audit_non_hmac_request_keys, audit_non_hmac_response_keys), which this control does not see.
     fix: disable the reported audit device and enable it again without the option
     resources:
       - audit_devices: {name: hashed, hashed: true, complete: true, hmac_accessor: "${audit_hmac_accessor}"}
@@ -47,7 +48,7 @@ controls:
       - audit_devices: {name: files, files_below: "${server.audit}"}
 
   - id: api-root-tokens-none
-    title: No root token exists
+    title: No token with the policy root is found
     severity: should
     stage: member
     guide: [B8]

@@ -126,7 +126,7 @@ controls:
       - vault_config: {path: "${server.config}", name: single, alone: true}
 
   - id: vault-config-secretless
-    title: ${server.name}'s configuration contains no secrets in plaintext
+    title: ${server.name}'s configuration contains no known secret setting in plaintext
     severity: must
     stage: boot
     guide: [B16]
@@ -379,7 +379,7 @@ controls:
           at_least: {telemetry.prometheus_retention_time: 1s}
 
   - id: vault-templates-strict
-    title: Slashes are denied in templated policy paths
+    title: The configuration asks to deny slashes in templated policy paths
     severity: should
     stage: boot
     guide: [E12]

@@ -238,7 +238,7 @@ controls:
           name: provider-encryption
           reason: >-
             let the provider encrypt every volume of the nodes, and restrict who may copy or attach one; the evidence is
-            the provider's description of each volume, and its access policy
+            the provider's description of each volume's encryption, and the access policy for volumes
 
   - id: data-sealed
     title: ${server.name}'s data and audit log are on LUKS2 devices unlocked by the TPM

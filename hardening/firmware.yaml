@@ -42,7 +42,8 @@ controls:
           name: provider-boot
           reason: >-
             this image does not require Secure Boot, so restrict who may change the nodes' images, templates and
-            volumes; the evidence is the provider's access policy, and its log of such changes
+            volumes; the evidence is the provider's access policy for images, templates and volumes, and its log of
+            their changes
 
   - id: firmware-secure-boot-enforced
     title: Secure Boot is enabled and required

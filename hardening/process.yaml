@@ -218,7 +218,7 @@ controls:
             hostcheck-rebind.service, hostcheck-operator-binding@.service]
 
   - id: vault-killed-last
-    title: ${server.name} is the last process that the kernel's OOM killer selects
+    title: The kernel's OOM killer is told to prefer other processes to ${server.name}
     severity: should
     stage: run
     guide: [E7]

@@ -79,7 +79,7 @@ controls:
       - tls_listener: {config: "${server.config}", authorities: "${server.run}/tls/ca.crt", name: validity, valid: true}
 
   - id: tls-certificate-renewed
-    title: The listener's certificate is renewed well before it expires
+    title: The listener's certificate is not close to its expiry
     severity: should
     stage: run
     guide: [B3, B23]

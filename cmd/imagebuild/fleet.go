@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
 )
@@ -28,15 +29,17 @@ func newFleetCommand() *cobra.Command {
 	var f fleetFlags
 	c := &cobra.Command{
 		Use:   "fleet (--prometheus URL | DIR)",
-		Short: "Show the state of all nodes on one page",
-		Long: `fleet writes one HTML page about many nodes. The page shows the failures first, then the drift over time, and the
-images and baselines that each cluster runs. It loads nothing from the network, runs no script, and can be printed.
---format json writes the same facts for a program.
+		Short: "Write the auditor's report of a cluster, or one page about many nodes",
+		Long: `fleet writes one HTML page, which loads nothing from the network, runs no script, and can be printed. --format json
+writes the same facts for a program.
+
+With DIR, the directory of a cluster, the page is the report for auditors. It rates each item of the hardening guide as
+verified, partly verified, failed, or in need of your evidence, from the current reports of all nodes. The role reader is enough.
+
+The other two forms show the failures of many nodes, their drift over time, and the images that each cluster runs.
 
 With --prometheus, the command queries a Prometheus server that scrapes the agents, as "imagebuild help monitoring" describes. It
 asks for the current state of the nodes and for the failures within --window.
-
-With DIR, the directory of a cluster, it asks the agents of that cluster for their current reports.
 
 With FOLDER, it reads every report (*.json) below the folder. Reports come from "hostcheck verify --format json" and
 from /report on a node's telemetry port. Each subdirectory is a cluster. A node's newest report is its current state,
@@ -122,7 +125,7 @@ func (f *fleetFlags) gather(c *cobra.Command, args []string) (*fleet.Fleet, erro
 		known[h.ID] = fleet.Control{ID: h.ID, Title: strings.ReplaceAll(h.Title, "${server.name}", "the server"), Severity: h.Severity}
 	}
 	if clusterOf(c).dir != "" {
-		return askAgents(c, known)
+		return askAgents(c, catalogue.Guide, known)
 	}
 	if f.prometheus == "" {
 		return fleet.FromFolder(args[0], known)
@@ -136,7 +139,7 @@ func (f *fleetFlags) gather(c *cobra.Command, args []string) (*fleet.Fleet, erro
 	return fleet.Prometheus{URL: f.prometheus, Job: f.job, Window: f.window, Client: transport}.Query(c.Context(), time.Now(), known)
 }
 
-func askAgents(c *cobra.Command, known map[string]fleet.Control) (*fleet.Fleet, error) {
+func askAgents(c *cobra.Command, guide control.Guide, known map[string]fleet.Control) (*fleet.Fleet, error) {
 	cluster := clusterOf(c)
 	image, err := bake.Expected(cluster.dir)
 	if err != nil {
@@ -150,9 +153,15 @@ func askAgents(c *cobra.Command, known map[string]fleet.Control) (*fleet.Fleet, 
 	if err != nil {
 		return nil, err
 	}
-	var agents []fleet.Agent
+	wanted := cluster.run.Provider.Cluster()
+	found := fleet.Cluster{Name: wanted.Name, Size: wanted.Size}
 	for _, n := range v.Nodes {
-		agents = append(agents, fleet.Agent{Name: n.Name, Address: net.JoinHostPort(n.Host(), image.Parameters["agent_port"])})
+		agent := fleet.Agent{Name: n.Name, Address: net.JoinHostPort(n.Host(), image.Parameters["agent_port"]), Serves: n.Serves(), Foreign: n.IsForeign()}
+		if n.Answers() {
+			agent.State = n.Status.Server.StateInWords()
+			agent.Clock = n.Status.Time
+		}
+		found.Agents = append(found.Agents, agent)
 	}
-	return fleet.FromAgents(c.Context(), server.Transport, cluster.run.Provider.Cluster().Name, agents, known)
+	return fleet.FromAgents(c.Context(), server.Transport, found, guide, known)
 }

@@ -128,7 +128,7 @@ checks:
       It limits password guessing, and is on by default.
 
   - id: audit-devices-enabled
-    title: Two audit devices record every request
+    title: Two audit devices are enabled
     severity: must
     guide: [B10]
     same_as: api-audit-devices-two

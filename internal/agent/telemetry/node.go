@@ -29,6 +29,7 @@ func (e *Exporter) SetNode(n Node) { e.node.Store(&n) }
 func (e *Exporter) withNode(d *report.Document) *report.Document {
 	shown := *d
 	if n := e.node.Load(); n != nil {
+		shown.Node.Cluster = n.Cluster
 		shown.Node.Config = n.Config
 	}
 	if s := e.server.Load(); s != nil {

@@ -120,25 +120,26 @@ type Part struct {
 
 // Word gives an outcome or a verdict in title case.
 func Word(outcome any) string {
-	s := fmt.Sprint(outcome)
-	if s == "not-applicable" {
-		return "Not applicable"
-	}
+	s := strings.ReplaceAll(fmt.Sprint(outcome), "-", " ")
 	return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):]
 }
 
 // Symbol gives a symbol for an outcome, so that colour is not the only difference.
 func Symbol(outcome any) string {
 	switch fmt.Sprint(outcome) {
-	case "pass":
+	case "pass", "verified":
 		return "✓"
-	case "fail":
+	case "partly-verified", "partly-checked":
+		return "◐"
+	case "needs-evidence", "procedure":
+		return "□"
+	case "fail", "failed":
 		return "✕"
 	case "pending":
 		return "…"
 	case "waived":
 		return "◇"
-	case "not-applicable":
+	case "not-applicable", "not-checked":
 		return "–"
 	case "silent":
 		return "○"

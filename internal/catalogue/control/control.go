@@ -84,6 +84,9 @@ type Observation struct {
 	// Needed marks a pending or not applicable observation without which the control does not pass. The parts that wait for
 	// a later stage of a baked node are not marked: the node is verified again at that stage.
 	Needed bool
+	// Moot marks a not applicable observation for which there is nothing to check, such as the settings of SSH on a host
+	// without SSH. Every other one is a gap in the evidence.
+	Moot bool
 }
 
 // Layer is the kind of state that was checked.

@@ -57,6 +57,7 @@ type Host struct {
 
 // Node is what the agent knows about its node when the report is requested.
 type Node struct {
+	Cluster       string `json:"cluster,omitempty"`
 	Config        string `json:"config_sha256,omitempty"`  // digest of the node.hcl that the node has booted with
 	ServerVersion string `json:"server_version,omitempty"` // as the running server reports it
 }
@@ -100,8 +101,9 @@ type GuideItem struct {
 	Item     string             `json:"item"` // "B4"
 	Title    string             `json:"title"`
 	Level    control.GuideLevel `json:"level"`
-	Asks     string             `json:"asks"` // the requirement, in one sentence
-	Outcome  control.Outcome    `json:"outcome"`
+	Asks     string             `json:"asks"`             // the requirement, in one sentence
+	Result   Result             `json:"result,omitempty"` // for programs; see [Document.Assess]
+	Outcome  control.Outcome    `json:"outcome"`          // the worst of the controls that were checked; a pass does not prove the item
 	Controls []string           `json:"controls"`         // ids of the controls that cover it
 	Reason   string             `json:"reason,omitempty"` // of an item that cannot be verified on a host
 }
@@ -143,7 +145,8 @@ type Observation struct {
 	Got      string          `json:"got,omitempty"`
 	Source   string          `json:"source"`
 	Error    string          `json:"error,omitempty"`
-	Fix      string          `json:"fix,omitempty"` // what mends this finding: commands, or lines of a file
+	Fix      string          `json:"fix,omitempty"`  // what mends this finding: commands, or lines of a file
+	Moot     bool            `json:"moot,omitempty"` // not applicable, because there is nothing to check
 }
 
 // Verdicts are the possible values of Document.Verdict.
@@ -178,7 +181,7 @@ func New(r *check.Report, version string) *Document {
 			j.Waiver = &Waiver{w.Reason, w.Owner, w.Expires}
 		}
 		for _, o := range c.Observations {
-			jo := Observation{Resource: o.Resource.String(), Layer: o.Layer, Outcome: o.Outcome, Want: o.Want, Got: o.Got, Source: o.Source, Fix: o.Fix}
+			jo := Observation{Resource: o.Resource.String(), Layer: o.Layer, Outcome: o.Outcome, Want: o.Want, Got: o.Got, Source: o.Source, Fix: o.Fix, Moot: o.Moot}
 			if o.Err != nil {
 				jo.Error = o.Err.Error()
 			}
@@ -186,7 +189,17 @@ func New(r *check.Report, version string) *Document {
 		}
 		d.Controls = append(d.Controls, j)
 	}
-	return d
+	return d.withResults()
+}
+
+// withResults returns a copy whose items state their results.
+func (d *Document) withResults() *Document {
+	rated := *d
+	rated.Guide = slices.Clone(d.Guide)
+	for i, item := range d.Assess() {
+		rated.Guide[i].Result = item.Result
+	}
+	return &rated
 }
 
 // fixes joins what mends the findings of a control, each once.

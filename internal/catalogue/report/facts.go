@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
@@ -17,12 +18,12 @@ func (h Host) name() string {
 	return cmp.Or(h.NodeID, h.MachineID, h.ImageID, "host")
 }
 
-// title names the host for people: one that Strongroom did not make by its host name.
+// title names the host for people.
 func (d *Document) title() string {
 	if d.existing() {
 		return cmp.Or(d.Host.Hostname, d.Host.name())
 	}
-	return d.Host.name()
+	return names.Node(d.Host.Hostname, d.Host.name())
 }
 
 // existing reports whether the host was checked by effects, because it has no baseline.
@@ -54,6 +55,7 @@ func (d *Document) facts() []property {
 		{"verdict", string(d.Verdict)},
 		{"warning", d.warning()},
 		{"stage", d.Stage.String()},
+		{"cluster", d.Node.Cluster},
 		{"node-id", d.Host.NodeID},
 		{"machine-id", d.Host.MachineID},
 		{"image-id", d.Host.ImageID},
@@ -65,11 +67,18 @@ func (d *Document) facts() []property {
 		{"baseline", d.Baseline},
 		{"profile", d.profile(d.Profile.Layout)},
 	}
+	if server := d.Server(d.Started); server.Version != "" {
+		all = append(all, property{"server", server.Release()}, property{"server-support", server.SupportInWords()})
+	}
 	if d.Join != nil {
 		all = append(all, property{"join", d.Join.State}, property{"join-reason", d.Join.Reason}, property{"join-hint", d.Join.Hint})
 	}
 	if d.Source.Name != "" {
 		all = append(all, property{"guide", d.Source.Name + ", revision of " + d.Source.Revision})
+	}
+	items := d.Assess()
+	for _, r := range Results {
+		all = append(all, property{"guide." + string(r), strings.Join(WithResult(items, r), " ")})
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Profile.Parameters)) {
 		value := d.Profile.Parameters[name]

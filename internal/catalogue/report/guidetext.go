@@ -12,16 +12,44 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
-// sections of a report that answers by the guide, with the outcomes of their items. What needs work comes last, where it stays on the screen.
-var sections = []struct {
+// section is a part of a report that answers by the guide.
+type section struct {
 	title, color string
-	outcomes     []control.Outcome
-}{
-	{"not verifiable on a host", "2", []control.Outcome{control.NotApplicable}},
-	{"met", "32", []control.Outcome{control.Pass}},
-	{"accepted by a waiver", "35", []control.Outcome{control.Waived}},
-	{"could not tell", "1;33", []control.Outcome{control.Unknown, control.Pending}},
-	{"not met", "1;31", []control.Outcome{control.Fail}},
+	outcomes     []control.Outcome // of the controls that it shows
+}
+
+var (
+	notVerifiable = &section{"not verifiable on a host", "2", nil}
+	met           = &section{"met", "32", nil}
+	metInPart     = &section{"partly verified", "36", nil}
+	accepted      = &section{"accepted by a waiver", "35", []control.Outcome{control.Waived}}
+	undecided     = &section{"could not tell", "1;33", []control.Outcome{control.Unknown, control.Pending}}
+	notMet        = &section{"not met", "1;31", []control.Outcome{control.Fail}}
+)
+
+// sections end with what needs work, where it stays on the screen.
+var sections = []*section{notVerifiable, met, metInPart, accepted, undecided, notMet}
+
+// sectionOf sorts an item by its result, and by what the reader can do about it.
+func sectionOf(item Item, controls map[string]*Control) *section {
+	shownIn := func(s *section) bool {
+		return slices.ContainsFunc(item.Checks, func(c Check) bool {
+			return c.Control != "" && slices.Contains(s.outcomes, controls[c.Control].Outcome)
+		})
+	}
+	switch {
+	case shownIn(notMet):
+		return notMet
+	case shownIn(undecided):
+		return undecided
+	case item.Result == Failed:
+		return accepted
+	case item.Result == Verified:
+		return met
+	case item.Result == PartlyVerified:
+		return metInPart
+	}
+	return notVerifiable
 }
 
 // writeByGuide writes the report of a host that Strongroom did not make: its items of the guide, and below each what was found and what mends it.
@@ -42,10 +70,14 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 			t.heading(page.Printable(title))
 		}
 	}
+	assessed := map[string]Item{}
+	for _, item := range d.Assess() {
+		assessed[item.ID] = item
+	}
 	shown := map[string]string{} // control → item below which it stands
 	var counts []string
 	for _, s := range sections {
-		items := slices.DeleteFunc(slices.Clone(d.Guide), func(g GuideItem) bool { return !slices.Contains(s.outcomes, answer(g, controls)) })
+		items := slices.DeleteFunc(slices.Clone(d.Guide), func(g GuideItem) bool { return sectionOf(assessed[g.Item], controls) != s })
 		if len(items) == 0 {
 			continue
 		}
@@ -55,8 +87,8 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 		said, saidFor := "", "" // Many items lack the same thing.
 		for _, g := range items {
 			fmt.Fprintf(t, "  %-4s %s\n", page.Printable(g.Item), page.Printable(g.Title))
-			if g.Outcome == control.NotApplicable && o.Verbose {
-				fmt.Fprintf(t, "       %s\n", page.Printable(g.Reason))
+			if s == metInPart || s == notVerifiable && o.Verbose {
+				t.openPoints(assessed[g.Item])
 			}
 			for _, id := range g.Controls {
 				c := controls[id]
@@ -87,16 +119,15 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 	return err
 }
 
-// answer is the outcome of an item. The reports of earlier releases say that an item passes while one of its controls
-// waits for a token or a running server, but such an item is not met.
-func answer(g GuideItem, controls map[string]*Control) control.Outcome {
-	if g.Outcome == control.Pass && slices.ContainsFunc(g.Controls, func(id string) bool {
-		c := controls[id]
-		return c != nil && c.Outcome == control.Pending
-	}) {
-		return control.Pending
+// openPoints writes what the host could not verify about an item.
+func (t *text) openPoints(item Item) {
+	for _, c := range item.Checks {
+		if c.State == Procedure {
+			fmt.Fprintf(t, "       %s\n", page.Printable(c.Reason))
+		} else if c.State != Passes {
+			fmt.Fprintf(t, "       not checked: %s\n", page.Printable(c.Reason))
+		}
 	}
-	return g.Outcome
 }
 
 // risk orders the items: those with a must control first.

@@ -182,7 +182,7 @@ func elements(t *testing.T, content []byte) []string {
 // The page must work where nothing but it may be loaded.
 func TestHTMLStandsAlone(t *testing.T) {
 	content := string(write(t, report.New(result(), "1.2.3"), report.HTML, report.Options{}))
-	for _, want := range []string{`default-src 'none'; style-src 'sha256-`, `<html lang="en">`, `<title>Fail: n at stage boot</title>`, `href="#control-memory-swap-off"`, `id="control-memory-swap-off"`, `id="guide-B4"`, "@media print"} {
+	for _, want := range []string{`default-src 'none'; style-src 'sha256-`, `<html lang="en">`, `<title>n: A must control fails</title>`, `href="#control-memory-swap-off"`, `id="control-memory-swap-off"`, `id="guide-B4"`, "@media print"} {
 		if !strings.Contains(content, want) {
 			t.Errorf("the page lacks %s", want)
 		}

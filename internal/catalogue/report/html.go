@@ -16,7 +16,7 @@ import (
 
 // WriteHTML writes a report as one self-contained page: it runs no script, and prints with all details expanded.
 func WriteHTML(w io.Writer, d *Document) error {
-	p := &htmlReport{page.New(w, fmt.Sprintf("%s: %s at stage %s", page.Word(d.Verdict), d.title(), d.Stage), ""), d}
+	p := &htmlReport{page.New(w, fmt.Sprintf("%s: %s", d.title(), headline(d)), ""), d, d.Assess()}
 	p.banner()
 	p.Raw("<main id=\"main\">\n")
 	p.attention()
@@ -31,7 +31,8 @@ func WriteHTML(w io.Writer, d *Document) error {
 
 type htmlReport struct {
 	*page.Page
-	d *Document
+	d     *Document
+	items []Item
 }
 
 func (p *htmlReport) banner() {
@@ -40,18 +41,32 @@ func (p *htmlReport) banner() {
 <p class="eyebrow">Strongroom host report</p>
 <h1>%s</h1>
 <div class="verdict %s">
-<strong><span aria-hidden="true">%s</span> %s at stage %s</strong>
+<strong><span aria-hidden="true">%s</span> %s</strong>
 <p>%s</p>
-`, d.title(), d.Verdict, page.Symbol(d.Verdict), page.Word(d.Verdict), d.Stage, sentence(d))
+`, d.title(), d.Verdict, page.Symbol(d.Verdict), headline(d), sentence(d))
 	if warning := d.warning(); warning != "" {
 		p.Put("<p><b>%s</b></p>\n", warning)
 	}
 	p.Bar(counts(d))
-	p.Put("<li>%s in all</li></ul>\n</div>\n<dl class=\"identity\">\n", page.Plural(len(d.Controls), "control", "controls"))
-	for _, f := range identity(d) {
-		p.Put("<div class=\"%s\"><dt>%s</dt><dd>%s</dd></div>\n", when(f.digest, "digest", "fact"), f.name, f.value)
+	p.Put("<li>%s in all</li></ul>\n", page.Plural(len(d.Controls), "control", "controls"))
+	if len(p.items) > 0 {
+		p.Bar(CountResults(p.items))
+		p.Put("<li>%s of the hardening guide</li></ul>\n", page.Plural(len(p.items), "item", "items"))
 	}
-	p.Raw("</dl>\n</header>\n")
+	main, technical := identity(d)
+	p.Raw("</div>\n")
+	p.lines(main)
+	p.Raw("<details class=\"more\"><summary>Identifiers and parameters</summary>\n")
+	p.lines(technical)
+	p.Raw("</details>\n</header>\n")
+}
+
+func (p *htmlReport) lines(list []line) {
+	p.Raw("<dl class=\"identity\">\n")
+	for _, l := range list {
+		p.Put("<div class=\"%s\"><dt>%s</dt><dd>%s</dd></div>\n", when(l.long, "digest", "fact"), l.name, l.value)
+	}
+	p.Raw("</dl>\n")
 }
 
 func (p *htmlReport) attention() {
@@ -87,54 +102,12 @@ func (p *htmlReport) waived() {
 }
 
 func (p *htmlReport) guide() {
-	levels := covered(p.d.Guide)
-	if len(levels) == 0 {
+	if len(p.items) == 0 {
 		return
 	}
-	known := map[string]control.Outcome{}
-	for i := range p.d.Controls {
-		known[p.d.Controls[i].ID] = p.d.Controls[i].Outcome
-	}
-	p.Section("guide", "Coverage of the hardening guide", "Every item of the production hardening guide. Its result is the worst of its controls.")
-	p.Raw(`<div class="scroll"><table class="guide">
-<thead><tr><th class="item" scope="col">Item</th><th scope="col">Requirement</th><th class="by" scope="col">Controls</th><th class="result" scope="col">Result</th></tr></thead>
-`)
-	for _, level := range levels {
-		p.Put("<tbody>\n<tr class=\"level\"><th colspan=\"4\" scope=\"rowgroup\">%s <span>%d of %d pass</span></th></tr>\n", page.Word(level.Level), len(level.Items[control.Pass]), level.Total)
-		for _, g := range p.d.Guide {
-			if g.Level != level.Level {
-				continue
-			}
-			p.Put("<tr id=\"guide-%s\"><td>%s</td><td>%s", g.Item, g.Item, g.Title)
-			p.small(g.Asks)
-			p.Raw("</td>\n<td>")
-			for _, id := range g.Controls {
-				outcome, here := known[id]
-				if !here {
-					p.Put("<span class=\"id\">%s</span>", id)
-					continue
-				}
-				p.Put("<a class=\"id\" href=\"#control-%s\">%s", id, id)
-				if outcome != control.Pass { // it decides the result of the item
-					p.Raw(" ")
-					p.Badge(outcome)
-				}
-				p.Raw("</a>")
-			}
-			p.small(g.Reason)
-			p.Raw("</td>\n<td>")
-			p.Badge(g.Outcome)
-			p.Raw("</td></tr>\n")
-		}
-		p.Raw("</tbody>\n")
-	}
-	p.Raw("</table></div>\n</section>\n")
-}
-
-func (p *htmlReport) small(s string) {
-	if s != "" {
-		p.Put("<small>%s</small>", s)
-	}
+	p.Section("guide", "The hardening guide", "What this report proves about each item of the guide. Expand an item for its checks.")
+	WriteItems(p.Page, p.items, true)
+	p.Raw("</section>\n")
 }
 
 // families lists the remaining controls on one line each, which expands to the facts.
@@ -252,15 +225,17 @@ func (p *htmlReport) notes(c *Control) {
 // legend explains the outcomes, for a reader who has only the printed page.
 func (p *htmlReport) legend() {
 	p.Section("words", "How to read the results", "")
-	p.Raw("<dl class=\"words\">\n")
+	p.Raw("<h3 class=\"level\">Items of the guide</h3>\n<dl class=\"words\">\n")
+	WriteResultLegend(p.Page)
+	p.Raw("</dl>\n<h3 class=\"level\">Controls</h3>\n<dl class=\"words\">\n")
 	for _, w := range []struct {
 		outcome control.Outcome
 		means   string
 	}{
-		{control.Pass, "The facts are as the baseline requires."},
+		{control.Pass, "The facts that were read are as the baseline requires."},
 		{control.Fail, "A fact differs from the baseline."},
 		{control.Unknown, "A fact could not be read. Unknown never counts as a pass."},
-		{control.Pending, "Checked at a later stage. The stages are image, boot, run and member."},
+		{control.Pending, "Not checked yet. It needs a later stage (image, boot, run, member), a token or an unsealed server."},
 		{control.Waived, "Fails, and a waiver accepts that until it expires."},
 		{control.NotApplicable, "Does not apply to this profile, or cannot be verified on a host; the reason is given."},
 	} {
@@ -284,6 +259,17 @@ func when(b bool, yes, no string) string {
 	return no
 }
 
+// headline is the verdict in words.
+func headline(d *Document) string {
+	switch d.Verdict {
+	case check.Pass:
+		return "No must control fails"
+	case check.Fail:
+		return "A must control fails"
+	}
+	return "A must control could not be checked"
+}
+
 // sentence explains the verdict.
 func sentence(d *Document) string {
 	var failed, unknown int
@@ -297,9 +283,9 @@ func sentence(d *Document) string {
 	var s []string
 	switch {
 	case d.Verdict == check.Pass && d.Profile.Platform == control.Container:
-		s = append(s, "No must control fails, but a container cannot meet those of the kernel, the disk and the firmware.")
+		s = append(s, "A container cannot meet the controls of the kernel, the disk and the firmware.")
 	case d.Verdict == check.Pass:
-		s = append(s, "Every must control of this stage passes.")
+		s = append(s, "This verdict covers only the controls that could be checked.")
 	case d.Verdict == check.Fail:
 		s = append(s, page.Plural(failed, "must control fails.", "must controls fail."))
 	}
@@ -307,7 +293,7 @@ func sentence(d *Document) string {
 		s = append(s, page.Plural(unknown, "must control is unknown, which", "must controls are unknown, which")+" never counts as a pass.")
 	}
 	if pending := d.Summary[control.Pending.String()]; pending > 0 {
-		s = append(s, page.Plural(pending, "control is", "controls are")+" checked at a later stage.")
+		s = append(s, page.Plural(pending, "control is", "controls are")+" not checked yet.")
 	}
 	return strings.Join(s, " ")
 }
@@ -330,39 +316,41 @@ func counts(d *Document) []page.Part {
 // line of the page's table about the host and the run.
 type line struct {
 	name, value string
-	digest      bool // long and technical, on a line of its own
+	long        bool // on a line of its own
 }
 
-func identity(d *Document) []line {
-	names := map[string]line{
-		"node-id": {name: "Node"}, "machine-id": {name: "Machine"}, "image-id": {name: "Image"}, "image-version": {name: "Image version"},
-		"join": {name: "Join"}, "join-reason": {name: "Join: reason"}, "join-hint": {name: "Join: what to do"},
-		"kernel": {name: "Kernel"}, "platform": {name: "Tier"}, "virtualization": {name: "Virtualization"}, "profile": {name: "Profile"}, "guide": {name: "Hardening guide"},
-		"root-hash": {name: "Root hash (dm-verity)", digest: true}, "baseline": {name: "Baseline (SHA-256)", digest: true},
-	}
-	list := []line{{name: "Checked", value: day(d.Started)}}
+// identity returns what a reader looks for first, and what only some readers need.
+func identity(d *Document) (main, technical []line) {
+	values := map[string]string{}
 	var parameters []string
 	for _, p := range d.facts() {
-		if l, known := names[p.name]; known {
-			l.value = p.value
-			if p.name == "profile" {
-				l.value = d.profile(distribution.LayoutName(d.Profile.Layout))
-			}
-			list = append(list, l)
-		} else if name, found := strings.CutPrefix(p.name, "parameter."); found {
+		values[p.name] = p.value
+		if name, found := strings.CutPrefix(p.name, "parameter."); found {
 			parameters = append(parameters, name+" = "+p.value)
 		}
 	}
-	if len(parameters) > 0 {
-		list = append(list, line{"Parameters", strings.Join(parameters, "; "), true})
+	main = []line{
+		{name: "Checked", value: day(d.Started) + ", at stage " + d.Stage.String()},
+		{name: "Cluster", value: values["cluster"]},
+		{name: "Server", value: values["server"]},
+		{name: "Support", value: values["server-support"]},
+		{name: "Image", value: strings.TrimSpace(values["image-id"] + " " + values["image-version"])},
+		{name: "Profile", value: d.profile(distribution.LayoutName(d.Profile.Layout))},
+		{name: "Join", value: values["join"]},
+		{name: "Join: reason", value: values["join-reason"]},
+		{name: "Join: what to do", value: values["join-hint"]},
+		{name: "Hardening guide", value: values["guide"]},
 	}
-	slices.SortStableFunc(list, func(a, b line) int { return at(a.digest) - at(b.digest) })
-	return list
-}
-
-func at(last bool) int {
-	if last {
-		return 1
+	technical = []line{
+		{name: "Node ID", value: values["node-id"]},
+		{name: "Machine ID", value: values["machine-id"]},
+		{name: "Kernel", value: values["kernel"]},
+		{name: "Tier", value: values["platform"]},
+		{name: "Virtualization", value: values["virtualization"]},
+		{"Root hash (dm-verity)", values["root-hash"], true},
+		{"Baseline (SHA-256)", values["baseline"], true},
+		{"Parameters", strings.Join(parameters, "; "), true},
 	}
-	return 0
+	isEmpty := func(l line) bool { return l.value == "" }
+	return slices.DeleteFunc(main, isEmpty), slices.DeleteFunc(technical, isEmpty)
 }

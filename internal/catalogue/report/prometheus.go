@@ -122,13 +122,20 @@ func WritePrometheus(w io.Writer, d *Document) error { return Metrics{Document: 
 func (m Metrics) write(w io.Writer) error {
 	guide := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "hostcheck_guide_status",
-		Help: "Outcome of each item of the hardening guide: 1 for the current one, which is the only series.",
+		Help: "Worst outcome of the checked controls of each item of the hardening guide. A pass does not prove the item: see hostcheck_guide_result.",
 	}, []string{"item", "level", "hostcheck_guide_status"})
 	for _, g := range m.Document.Guide {
 		guide.WithLabelValues(page.Printable(g.Item), string(g.Level), g.Outcome.String()).Set(1)
 	}
+	results := prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "hostcheck_guide_result",
+		Help: "What the report proves about each item of the hardening guide: 1 for the current result, which is the only series.",
+	}, []string{"item", "level", "hostcheck_guide_result"})
+	for _, item := range m.Document.Assess() {
+		results.WithLabelValues(page.Printable(item.ID), string(item.Level), string(item.Result)).Set(1)
+	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(m, guide)
+	registry.MustRegister(m, guide, results)
 	families, err := registry.Gather()
 	if err != nil {
 		return err

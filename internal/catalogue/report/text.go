@@ -61,7 +61,7 @@ func WriteText(w io.Writer, d *Document, o Options) error {
 			}
 			t.control(c)
 		}
-		t.coverage(d.Guide)
+		t.coverage(d.Assess())
 	}
 	t.verdict(d)
 	_, err := io.WriteString(w, t.String())
@@ -188,51 +188,25 @@ func (t *text) unconfigured(reason string, ids []string) {
 	fmt.Fprintf(t, "  The node is not configured yet: %s\n", page.Printable(reason))
 }
 
-// coverage writes the results for the hardening guide on one line.
-func (t *text) coverage(items []GuideItem) {
+// coverage writes the results for the hardening guide, with a line for each item that has failed.
+func (t *text) coverage(items []Item) {
 	var parts []string
-	for _, c := range covered(items) {
-		part := fmt.Sprintf("%s %d of %d pass", c.Level, len(c.Items[control.Pass]), c.Total)
-		for _, out := range outcomes {
-			list := c.Items[out]
-			switch {
-			case out == control.Pass || len(list) == 0:
-			case out == control.Fail || out == control.Unknown || out == control.Waived:
-				part += fmt.Sprintf(", %s %s", out, page.Printable(strings.Join(list, " ")))
-			default:
-				part += fmt.Sprintf(", %d %s", len(list), out)
-			}
-		}
-		parts = append(parts, part)
+	for _, count := range CountResults(items) {
+		parts = append(parts, fmt.Sprintf("%s %d", strings.ToLower(page.Word(count.Outcome)), count.N))
 	}
 	if len(parts) > 0 {
-		fmt.Fprintf(t, "%s %s\n", t.paint("1", "guide"), strings.Join(parts, "; "))
+		fmt.Fprintf(t, "%s %s\n", t.paint("1", "guide"), strings.Join(parts, ", "))
 	}
-}
-
-// coverage of one level of the guide.
-type coverage struct {
-	Level control.GuideLevel
-	Total int
-	Items map[control.Outcome][]string // outcome → ids of the items
-}
-
-// covered counts the items of each level that occurs.
-func covered(items []GuideItem) []coverage {
-	var list []coverage
-	for _, level := range []control.GuideLevel{control.GuideBaseline, control.GuideExtended} {
-		c := coverage{level, 0, map[control.Outcome][]string{}}
-		for _, g := range items {
-			if g.Level == level {
-				c.Total++
-				c.Items[g.Outcome] = append(c.Items[g.Outcome], g.Item)
-			}
+	for _, item := range items {
+		if item.Result != Failed && !t.Verbose {
+			continue
 		}
-		if c.Total > 0 {
-			list = append(list, c)
+		fmt.Fprintf(t, "  %-4s %-15s  %s: %s\n", page.Printable(item.ID), strings.ToLower(page.Word(item.Result)),
+			page.Printable(item.Title), page.Printable(item.Summary()))
+		for _, evidence := range item.Evidence() {
+			fmt.Fprintf(t, "       evidence to provide: %s\n", page.Printable(evidence))
 		}
 	}
-	return list
 }
 
 // fact writes an observation on one line, with every string of the host escaped.

@@ -82,7 +82,7 @@ func (a *AuditDevices) Verify(ctx context.Context, h host.Host, stage control.St
 		a.verifyDevice(o, source+" "+d.Path, d)
 	}
 	if len(o.out) == 0 { // no file devices
-		o.add(source, "files accessible to the server only", "no file device", control.NotApplicable, nil)
+		o.moot(source, "files accessible to the server only", "no file device")
 	}
 	return o.out
 }

@@ -64,7 +64,7 @@ func (l *LeakedSecrets) Verify(ctx context.Context, h host.Host, stage control.S
 	const want = "no keys, tokens or passwords"
 	source := strings.Join(l.Places, ":")
 	if stage.Runs() {
-		o.add(source, want, "checked when the image was baked", control.NotApplicable, nil)
+		o.add(source, want, CheckedAtBake, control.NotApplicable, nil)
 		return o.out
 	}
 	w := leakWalk{LeakedSecrets: l, h: h}

@@ -77,6 +77,15 @@ func (o *observe) add(source, want, got string, outcome control.Outcome, err err
 	})
 }
 
+// moot records that there is nothing to check.
+func (o *observe) moot(source, want, got string) {
+	o.add(source, want, got, control.NotApplicable, nil)
+	o.out[len(o.out)-1].Moot = true
+}
+
+// CheckedAtBake is what a running node observes in place of a search of the whole image.
+const CheckedAtBake = "checked when the image was baked"
+
 // atRest reports whether nothing runs on the host, so that its files alone decide what will. Controls of later stages are checked for what is on
 // disk on a running node too, where the effective state says more.
 func atRest(h host.Host) bool {

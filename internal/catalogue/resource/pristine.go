@@ -40,7 +40,7 @@ func (p *Pristine) Render(control.Profile) ([]overlay.Fragment, error) { return 
 func (p *Pristine) Verify(_ context.Context, h host.Host, stage control.Stage) []control.Observation {
 	o := onDisk(p.Key())
 	if stage.Runs() {
-		o.add(p.Path, "empty in the image", "checked when the image was baked", control.NotApplicable, nil)
+		o.add(p.Path, "empty in the image", CheckedAtBake, control.NotApplicable, nil)
 		return o.out
 	}
 	info, err := h.Stat(p.Path)

@@ -46,7 +46,7 @@ func (r *RootTree) Verify(_ context.Context, h host.Host, stage control.Stage) [
 	o := onDisk(r.Key())
 	want := rootTreeFaults[r.Forbid]
 	if stage.Runs() {
-		o.add("/", want, "checked when the image was baked", control.NotApplicable, nil)
+		o.add("/", want, CheckedAtBake, control.NotApplicable, nil)
 		return o.out
 	}
 	walk := host.Derive(h, "root tree", walkRootTree)

@@ -69,7 +69,7 @@ func (u *UserLockout) Verify(ctx context.Context, h host.Host, stage control.Sta
 		o.check(source+" "+m.Path, want, got, ok)
 	}
 	if !found {
-		o.add(source, want, "no auth method of type "+strings.Join(u.Types, ", "), control.NotApplicable, nil)
+		o.moot(source, want, "no auth method of type "+strings.Join(u.Types, ", "))
 	}
 	return o.out
 }

@@ -150,6 +150,11 @@ func (r *run) notApplicable(source, reason string) {
 	r.add(control.Observation{Source: source, Got: reason, Outcome: control.NotApplicable})
 }
 
+// moot records that there is nothing to check.
+func (r *run) moot(source, reason string) {
+	r.add(control.Observation{Source: source, Got: reason, Outcome: control.NotApplicable, Moot: true})
+}
+
 // resource checks with a resource of the catalogue, whose findings get the fix.
 func (r *run) resource(res control.Resource, stage control.Stage, fix ...string) {
 	for _, o := range res.Verify(r.ctx, r.Host, stage) {

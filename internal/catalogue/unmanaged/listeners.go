@@ -227,7 +227,7 @@ func (r *run) listeners(f func(*Server, listener)) {
 		if open.err != nil {
 			r.unknown(fmt.Sprintf("/proc/%d/fd", s.PID), "the sockets on which the server listens", open.err)
 		} else if len(open.all) == 0 {
-			r.notApplicable("listener", "no TCP listener")
+			r.moot("listener", "no TCP listener")
 		}
 		for _, l := range open.all {
 			if l.err != nil {

@@ -73,7 +73,7 @@ var loginsHardened = check{
 			}
 		}
 		if len(r.out) == 0 {
-			r.notApplicable("SSH", "no daemon")
+			r.moot("SSH", "no daemon")
 		}
 	},
 }

@@ -10,7 +10,7 @@ var lockingDecided = check{
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			if s.Product.ID == "openbao" {
-				r.notApplicable("disable_mlock", "OpenBao does not lock memory")
+				r.moot("disable_mlock", "OpenBao does not lock memory")
 				return
 			}
 			value := s.Setting("disable_mlock")

@@ -114,7 +114,7 @@ var hsts = check{
 				ui = cmp.Or(s.Setting("ui"), "false")
 			}
 			if ui != "" && !isTrue(ui) {
-				r.notApplicable(l.name, "the web interface is off")
+				r.moot(l.name, "the web interface is off")
 				return
 			}
 			if l.seen.Plaintext != 0 {

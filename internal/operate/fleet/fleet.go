@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
 // Fleet is the state of many nodes at one moment, with their drift before.
@@ -25,6 +26,10 @@ type Fleet struct {
 	Spans    []Span    `json:"spans,omitzero"`   // times of drift
 	Brief    []Brief   `json:"brief,omitzero"`   // drift shorter than Step
 	Skipped  []string  `json:"skipped,omitzero"` // files of the directory that are not reports
+	// Audit exists only for the cluster of a directory.
+	Audit *Audit `json:"audit,omitzero"`
+	// Coverage says which part of the history the source knows.
+	Coverage string `json:"coverage,omitzero"`
 }
 
 // Brief is drift that was too short to be sampled.
@@ -51,18 +56,22 @@ const (
 
 // Node is a node of the fleet.
 type Node struct {
-	Name         string    `json:"name"` // Raft node id, or another name if that is unknown
-	Cluster      string    `json:"cluster"`
-	Verdict      string    `json:"verdict"`
-	Stage        string    `json:"stage,omitzero"`
-	Join         string    `json:"join,omitzero"` // state of its join; empty: no join block
-	Image        string    `json:"image,omitzero"`
-	ImageVersion string    `json:"image_version,omitzero"`
-	RootHash     string    `json:"root_hash,omitzero"`
-	Baseline     string    `json:"baseline,omitzero"`
-	Verified     time.Time `json:"verified,omitzero"`
-	GateClosed   bool      `json:"gate_closed"`
-	Problem      string    `json:"problem,omitzero"` // why the report cannot be read
+	Name         string         `json:"name"`             // Raft node id, or another name if that is unknown
+	ID           string         `json:"node_id,omitzero"` // only from reports
+	Cluster      string         `json:"cluster"`
+	Verdict      string         `json:"verdict"`
+	Stage        string         `json:"stage,omitzero"`
+	Join         string         `json:"join,omitzero"` // state of its join; empty: no join block
+	Image        string         `json:"image,omitzero"`
+	ImageVersion string         `json:"image_version,omitzero"`
+	RootHash     string         `json:"root_hash,omitzero"`
+	Baseline     string         `json:"baseline,omitzero"`
+	Verified     time.Time      `json:"verified,omitzero"`
+	GateClosed   bool           `json:"gate_closed"`
+	Problem      string         `json:"problem,omitzero"` // why the report cannot be read
+	Container    bool           `json:"container,omitzero"`
+	Server       *report.Server `json:"server,omitzero"`       // only from reports
+	State        string         `json:"server_state,omitzero"` // only for the cluster of a directory
 	// Outcomes are by control id. Controls that pass on every node may be missing.
 	Outcomes map[string]control.Outcome `json:"outcomes,omitzero"`
 }

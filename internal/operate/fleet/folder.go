@@ -24,7 +24,10 @@ var ErrNoReports = errors.New("no reports found (*.json, strongroom.report/v1)")
 // else than a report, is a node of its own with a Problem, because a node that is missing from the page would look like one without problems. Files with
 // other names are listed in Skipped.
 func FromFolder(dir string, known map[string]Control) (*Fleet, error) {
-	f := &Fleet{Source: "the reports in " + filepath.Base(filepath.Clean(dir))}
+	f := &Fleet{
+		Source:   "the reports in " + filepath.Base(filepath.Clean(dir)),
+		Coverage: "Each report shows one moment, so drift between two reports is not known.",
+	}
 	type titled struct {
 		Control
 		at time.Time
@@ -59,7 +62,7 @@ func FromFolder(dir string, known map[string]Control) (*Fleet, error) {
 			f.Nodes = append(f.Nodes, Node{Name: below, Cluster: cluster, Verdict: Unknown, Problem: problem})
 			return nil
 		}
-		n := nodeOf(d)
+		n := nodeOf(d, d.Started)
 		n.Name, n.Cluster = cmp.Or(d.Host.NodeID, d.Host.Hostname, d.Host.MachineID, below), cluster
 		key := cluster + "/" + n.Name
 		histories[key] = append(histories[key], n)
@@ -121,10 +124,12 @@ func read(path string) (*report.Document, error) {
 	return report.ReadJSON(file)
 }
 
-func nodeOf(d *report.Document) Node {
+func nodeOf(d *report.Document, now time.Time) Node {
+	server := d.Server(now)
 	n := Node{
 		Verdict: string(d.Verdict), Stage: d.Stage.String(), Image: d.Host.ImageID, ImageVersion: d.Host.ImageVersion,
 		RootHash: d.Host.RootHash, Baseline: d.Baseline, Verified: d.Started.UTC(), Outcomes: map[string]control.Outcome{},
+		ID: d.Host.NodeID, Container: d.Profile.Platform == control.Container, Server: &server,
 	}
 	if d.Join != nil {
 		n.Join = d.Join.State

@@ -56,6 +56,7 @@ func (p Prometheus) Query(ctx context.Context, now time.Time, known map[string]C
 	}
 	q.outcomes(f, names)
 	q.spans(f, names)
+	f.Coverage = q.coverage()
 	if q.err != nil {
 		return nil, fmt.Errorf("cannot query Prometheus: %w", q.err)
 	}
@@ -159,6 +160,7 @@ func (q *queries) nodes(f *Fleet) map[model.LabelValue]string {
 	each(q.metric("hostcheck_stage")+" == 1", func(n *Node, s *model.Sample) { n.Stage = string(s.Metric["hostcheck_stage"]) })
 	each(q.metric("hostcheck_join_state")+" == 1", func(n *Node, s *model.Sample) { n.Join = string(s.Metric["hostcheck_join_state"]) })
 	each(q.metric("hostcheck_gate_open")+" == 0", func(n *Node, s *model.Sample) { n.GateClosed = true })
+	each(q.status(`check="tenancy-lab-only"`), func(n *Node, s *model.Sample) { n.Container = true })
 	each(q.metric("hostcheck_last_run_timestamp_seconds"), func(n *Node, s *model.Sample) {
 		n.Verified = time.Unix(int64(s.Value), 0).UTC()
 	})
@@ -229,6 +231,16 @@ func (q *queries) spans(f *Fleet, names map[model.LabelValue]string) {
 			f.Brief = append(f.Brief, Brief{key[0], key[1], max(1, int(math.Round(float64(s.Value))))})
 		}
 	}
+}
+
+// coverage says since when Prometheus has samples of the agents, which may be later than the start of the window.
+func (q *queries) coverage() string {
+	for _, s := range q.history("count(" + q.metric("hostcheck_verdict") + ")") {
+		if len(s.Values) > 0 {
+			return "The first sample in this time is of " + when(s.Values[0].Timestamp.Time()) + ". Drift while a node was not scraped is not known."
+		}
+	}
+	return "Prometheus has no samples of this time, so drift is not known."
 }
 
 // merge joins consecutive samples to spans.

@@ -2,12 +2,15 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
 // view is a fleet, arranged for the template fleet.html.
@@ -59,6 +62,10 @@ type banner struct {
 	// These count nodes. Unreadable and Unchecked together are the nodes whose verdict is unknown.
 	Nodes, NotPassing, Failed, Unreadable, Unchecked, Silent int
 	Images, Baselines, Controls                              int
+	// These count the nodes whose verdict does not show that something is wrong.
+	Unready, Outdated, Unsupported int
+	Open                           []string // the numbers of controls that neither pass nor fail
+	Warning                        string
 }
 
 // share is the part of the bar for one verdict.
@@ -77,6 +84,7 @@ func (v *view) banner() banner {
 		if n.Problem != "" {
 			b.Unreadable++
 		}
+		b.note(n)
 	}
 	b.Images, b.Baselines = len(images), len(baselines)
 	b.Failed, b.Unchecked, b.Silent = count[Fail], count[Unknown]-b.Unreadable, count[Silent]
@@ -89,7 +97,46 @@ func (v *view) banner() banner {
 			b.Worst, start = verdict, start+width
 		}
 	}
+	if b.Worst == Pass && b.Unready+b.Outdated+b.Unsupported > 0 {
+		b.Worst = Unknown
+	}
+	b.Open = v.openControls()
 	return b
+}
+
+// note counts what the node's verdict does not show.
+func (b *banner) note(n Node) {
+	if n.Join != "" && n.Join != "ready" {
+		b.Unready++
+	}
+	if !n.Verified.IsZero() && b.At.Sub(n.Verified) > 24*time.Hour {
+		b.Outdated++
+	}
+	if n.Server != nil && n.Server.Support == report.SupportEnded {
+		b.Unsupported++
+	}
+	if n.Container {
+		b.Warning = containerWarning
+	}
+}
+
+// openControls counts the controls that are not applicable, pending or waived on some node.
+func (v *view) openControls() []string {
+	var counts []string
+	for _, outcome := range []control.Outcome{control.NotApplicable, control.Pending, control.Waived} {
+		ids := map[string]bool{}
+		for _, n := range v.Nodes {
+			for id, o := range n.Outcomes {
+				if o == outcome {
+					ids[id] = true
+				}
+			}
+		}
+		if len(ids) > 0 {
+			counts = append(counts, fmt.Sprintf("%d %s", len(ids), strings.ToLower(page.Word(outcome))))
+		}
+	}
+	return counts
 }
 
 func (v *view) title() string {
