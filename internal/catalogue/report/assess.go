@@ -86,7 +86,7 @@ func (s Subject) completed(checks []Check) []Check {
 	switch {
 	case s.Doubt != "":
 		checks = append(checks, Check{State: Unchecked, Reason: s.Doubt})
-	case len(checks) == 0:
+	case !slices.ContainsFunc(checks, func(c Check) bool { return c.Control != "" }):
 		checks = append(checks, Check{State: Unchecked, Reason: "no control of the image covers this item"})
 	}
 	if s.Name != "" {

@@ -150,7 +150,7 @@ func TestEveryFormatStatesTheResults(t *testing.T) {
 func TestPassInAnOldReportIsNoResult(t *testing.T) {
 	d := must.Get(report.ReadJSON(bytes.NewReader(must.Get(os.ReadFile("../../conventions/surface/testdata/data/report.json")))))
 	converted := must.Get(report.ReadJSON(bytes.NewReader(write(t, d, report.JSON, report.Options{}))))
-	for _, id := range []string{"B13", "B21", "B23"} {
+	for _, id := range []string{"B13", "B21"} {
 		g := converted.Guide[slices.IndexFunc(converted.Guide, func(g report.GuideItem) bool { return g.Item == id })]
 		if g.Outcome != control.Pass || g.Result != report.PartlyVerified {
 			t.Errorf("%s has the outcome %s and the result %s", id, g.Outcome, g.Result)

@@ -13,6 +13,9 @@
    <property name="baseline" value="0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"></property>
    <property name="profile" value="vault/vm, sealed, debian/trixie"></property>
    <property name="guide" value="Production hardening, revision of 2026-01-02"></property>
+   <property name="guide.partly-verified" value="B9"></property>
+   <property name="guide.needs-evidence" value="B5 B24"></property>
+   <property name="guide.failed" value="B4 E2"></property>
    <property name="parameter.memory_lock" value="off"></property>
    <property name="tool" value="hostcheck 1.2.3"></property>
   </properties>
@@ -40,6 +43,9 @@ hint: take the swap partition away
    <property name="baseline" value="0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"></property>
    <property name="profile" value="vault/vm, sealed, debian/trixie"></property>
    <property name="guide" value="Production hardening, revision of 2026-01-02"></property>
+   <property name="guide.partly-verified" value="B9"></property>
+   <property name="guide.needs-evidence" value="B5 B24"></property>
+   <property name="guide.failed" value="B4 E2"></property>
    <property name="parameter.memory_lock" value="off"></property>
    <property name="tool" value="hostcheck 1.2.3"></property>
   </properties>

@@ -13,6 +13,8 @@
    <property name="baseline" value="0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"></property>
    <property name="profile" value="vault/vm, sealed, debian/trixie"></property>
    <property name="guide" value="Production hardening, revision of 2026-01-02"></property>
+   <property name="guide.partly-verified" value="B9"></property>
+   <property name="guide.needs-evidence" value="B5 B24"></property>
    <property name="parameter.memory_lock" value="off"></property>
    <property name="tool" value="hostcheck 1.2.3"></property>
   </properties>
@@ -33,6 +35,8 @@
    <property name="baseline" value="0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"></property>
    <property name="profile" value="vault/vm, sealed, debian/trixie"></property>
    <property name="guide" value="Production hardening, revision of 2026-01-02"></property>
+   <property name="guide.partly-verified" value="B9"></property>
+   <property name="guide.needs-evidence" value="B5 B24"></property>
    <property name="parameter.memory_lock" value="off"></property>
    <property name="tool" value="hostcheck 1.2.3"></property>
   </properties>
