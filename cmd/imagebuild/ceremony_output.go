@@ -141,7 +141,7 @@ func printCeremony(c *cobra.Command, format string, m *holder.Connection) error 
 	if m.HasRekeyed() && clusterOf(c).dir != "" {
 		text += "\nAn admin copies the new shares into the directory, and commits them: " + clusterOf(c).commandLine("up")
 	}
-	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(text))
+	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(withNames(c, text)))
 	return err
 }
 

@@ -89,7 +89,7 @@ func (f *signFlags) run(c *cobra.Command, args []string) error {
 			return &usageError{c.CommandPath(), fmt.Errorf("--trust: %w", err)}
 		}
 	}
-	f.signer.Say = func(sentence string) { fmt.Fprintln(c.OutOrStdout(), sentence) }
+	f.signer.Say = func(sentence string) { fmt.Fprintln(c.OutOrStdout(), withNames(c, sentence)) }
 	f.signer.Mount = clusterOf(c).authMount()
 	f.signer.Root, err = pki.OpenRoot(argumentOr(args, clusterOf(c).dir.Path(clusterdir.KeysDir)))
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -98,7 +99,8 @@ func (k *connection) openWith(provider clusterdir.Provider) (*clusterdir.Run, er
 		return nil, err
 	}
 	display := progress.New(c.ErrOrStderr())
-	say := sayTo(display)
+	display.Names = commandline.NamesOf(c)
+	say := sayWithNames(c, display)
 	if k.key == nil {
 		ui := terminalUI(c.Context(), say)
 		pauseDuringQuestions(display, ui)
@@ -109,7 +111,8 @@ func (k *connection) openWith(provider clusterdir.Provider) (*clusterdir.Run, er
 		return nil, err
 	}
 	k.access.ContextFile = flagValue(c, "context-file")
-	k.run = &clusterdir.Run{Dir: k.dir, Provider: provider, Access: k.access, Program: program, Say: say, Output: display, Progress: display}
+	k.run = &clusterdir.Run{Dir: k.dir, Provider: provider, Access: k.access, Program: program,
+		Say: say, Names: display.Names, Output: display, Progress: display}
 	return k.run, nil
 }
 
@@ -120,7 +123,12 @@ func (k *connection) session(file, name string) (*nodeclient.Session, error) {
 			record, _ := k.namesFrom.Record() // Without it, addresses and ids still work.
 			k.location = record.Location
 		}
-		return nodeclient.Open(file, name)
+		session, err := nodeclient.Open(file, name)
+		if err != nil {
+			return nil, err
+		}
+		session.UseNames(commandline.NamesOf(k.command), k.location.Names)
+		return session, nil
 	}
 	r, err := k.open()
 	if err != nil {
@@ -138,7 +146,7 @@ func (k *connection) holder(session *nodeclient.Session) *holder.Holder {
 	if k.run != nil {
 		return shares.NewHolder(k.run, session)
 	}
-	return holder.New(session, k.identity(), sayTo(k.command.ErrOrStderr()))
+	return holder.New(session, k.identity(), sayWithNames(k.command, k.command.ErrOrStderr()))
 }
 
 // address returns the address of the machine with a name, and any other word as it is. Call session first.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/safeurl"
@@ -53,6 +54,16 @@ func checkIdentityFlag(c *cobra.Command) error {
 
 func sayTo(w io.Writer) func(string) {
 	return func(sentence string) { fmt.Fprintln(w, page.PrintableLines(safeurl.Text(sentence))) }
+}
+
+// sayWithNames is [sayTo] for sentences that may be about nodes.
+func sayWithNames(c *cobra.Command, w io.Writer) func(string) {
+	return func(sentence string) { sayTo(w)(withNames(c, sentence)) }
+}
+
+// withNames replaces the ids and the addresses of nodes in a message by the names of their machines.
+func withNames(c *cobra.Command, message string) string {
+	return commandline.NamesOf(c).Replace(message)
 }
 
 // startKeys lets every command, and Packer's plugin, read the encrypted files of a directory.

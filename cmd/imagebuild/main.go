@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/safeurl"
@@ -44,7 +45,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		}
 		return exitOK
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(alias.NewContext(context.Background()), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process whatever it waits for
 	if err := startKeys(ctx, stderr); err != nil {
@@ -83,7 +84,7 @@ func describeFailure(ctx context.Context, err error) string {
 	if ctx.Err() != nil {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted by a signal")
 	}
-	return page.PrintableLines(safeurl.Text(message))
+	return page.PrintableLines(safeurl.Text(alias.From(ctx).Replace(message)))
 }
 
 func runPlugin(args []string, stderr io.Writer) error {

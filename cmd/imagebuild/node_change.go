@@ -97,12 +97,16 @@ func (f *changeFlags) planFor(c *cobra.Command, nodes []*nodeclient.Node, action
 const quorumAtRisk = "With --risk-quorum the command goes on even if the cluster loses its quorum."
 
 func describeMember(m nodeops.Member) string {
-	return fmt.Sprintf("%s (node %s of the cluster %q, %s)", m.Node.Address, m.Result.NodeID, m.Result.Cluster, m.Result.Condition)
+	return fmt.Sprintf("%s (%s, %s)", m.Node.Address, m.Node.Introduce(m.Result.NodeID, m.Result.Cluster), m.Result.Condition)
 }
 
 func (f *changeFlags) print(c *cobra.Command, changes []nodeops.Change) error {
 	format, _ := f.format.Get()
+	row := func(o messages.Outcome) []string { return []string{string(o.Condition), o.Summary} }
+	if clusterOf(c).dir != "" { // Its nodes have names.
+		return printOutcomes(c, format, changes, []string{"SERVER", "RESULT"}, row)
+	}
 	return printOutcomes(c, format, changes, []string{"ID", "SERVER", "RESULT"}, func(o messages.Outcome) []string {
-		return []string{o.NodeID, string(o.Condition), o.Summary}
+		return append([]string{o.NodeID}, row(o)...)
 	})
 }

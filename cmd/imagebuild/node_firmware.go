@@ -152,7 +152,7 @@ func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmware.
 			plan.Warn("%s is left out: %s", t.Node.Address, operator.ErrorOf(t.Err).Message)
 			continue
 		}
-		plan.Step("%s %s (node %s of the cluster %q).", action, t.Node.Address, t.Result.Status.NodeID, t.Result.Status.Cluster)
+		plan.Step("%s %s (%s).", action, t.Node.Address, t.Node.Introduce(t.Result.Status.NodeID, t.Result.Status.Cluster))
 		for _, warning := range t.Result.Warnings {
 			plan.Warn("%s", warning)
 		}

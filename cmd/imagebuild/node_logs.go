@@ -96,10 +96,11 @@ func printLogs(c *cobra.Command, nodes []*nodeclient.Node, q diagnose.Query, for
 			if format == commandline.JSON {
 				return json.NewEncoder(c.OutOrStdout()).Encode(line)
 			}
+			label := n.Label()
 			if len(nodes) == 1 {
-				line.Address = ""
+				label = ""
 			}
-			_, err := fmt.Fprintln(c.OutOrStdout(), line.Line(line.Address))
+			_, err := fmt.Fprintln(c.OutOrStdout(), line.Line(label))
 			return err
 		}
 		result, err := nodeclient.Call[diagnose.LogsResult](ctx, n, operator.Logs, q, nodeclient.Options{Item: item})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -23,7 +24,7 @@ var errLines sync.Mutex
 func printErrLine(c *cobra.Command, line string) {
 	errLines.Lock()
 	defer errLines.Unlock()
-	c.PrintErrln(safeurl.Text(line))
+	c.PrintErrln(safeurl.Text(withNames(c, line)))
 }
 
 // progressOf writes the progress of a node to standard error.
@@ -31,7 +32,7 @@ func progressOf(c *cobra.Command, n *nodeclient.Node) func(string) {
 	return func(sentence string) { printErrLine(c, n.Address+": "+sentence) }
 }
 
-// printOutcomes writes the results as JSON, or as a table whose first column is the node's address. row returns the
+// printOutcomes writes the results as JSON, or as a table whose first column names the node. row returns the
 // other columns. The error names each node that has failed.
 func printOutcomes[R any](c *cobra.Command, format string, outcomes []nodeclient.Outcome[R], header []string,
 	row func(R) []string) error {
@@ -45,7 +46,7 @@ func printOutcomes[R any](c *cobra.Command, format string, outcomes []nodeclient
 	if format == commandline.JSON {
 		err = commandline.WriteJSON(c.OutOrStdout(), outcomesDocument(outcomes))
 	} else if len(rows) > 1 {
-		err = printTable(c.OutOrStdout(), rows)
+		err = printNodeTable(c, c.OutOrStdout(), rows)
 	}
 	return errors.Join(err, failedNodes(outcomes))
 }
@@ -80,6 +81,21 @@ func failedNodes[R any](outcomes []nodeclient.Outcome[R]) error {
 		return errors.Join(failures...)
 	}
 	return fmt.Errorf("%d of %d nodes failed:\n%w", len(failures), len(outcomes), errors.Join(failures...))
+}
+
+// printNodeTable is [printTable] for cells that may be about nodes. It leaves the columns ID and ADDRESS as they are.
+func printNodeTable(c *cobra.Command, w io.Writer, rows [][]string) error {
+	var named [][]string
+	for _, row := range rows {
+		cells := slices.Clone(row)
+		for i, cell := range cells {
+			if heading := rows[0][i]; heading != "ID" && heading != "ADDRESS" {
+				cells[i] = withNames(c, cell)
+			}
+		}
+		named = append(named, cells)
+	}
+	return printTable(w, named)
 }
 
 // printTable aligns the cells, which may be a node's text. An empty cell is shown as a dash.

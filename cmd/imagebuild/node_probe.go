@@ -77,7 +77,7 @@ func printAttempts(c *cobra.Command, outcomes []nodeclient.Outcome[diagnose.Prob
 	if len(rows) == 1 {
 		return nil
 	}
-	err := printTable(c.OutOrStdout(), rows)
+	err := printNodeTable(c, c.OutOrStdout(), rows)
 	for _, hint := range hints {
 		printErrLine(c, "hint: "+hint)
 	}

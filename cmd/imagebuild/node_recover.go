@@ -186,7 +186,7 @@ func printSurvivors(out io.Writer, members []nodeops.Member) error {
 	survivors := nodeops.Survivors(members)
 	for _, m := range members {
 		if m.Err != nil {
-			rows = append(rows, []string{m.Node.Address, "", "", "", "", "", operator.ErrorOf(m.Err).Message})
+			rows = append(rows, []string{m.Node.Label(), "", "", "", "", "", operator.ErrorOf(m.Err).Message})
 			continue
 		}
 		s, note := m.Result, m.Result.Problem
@@ -196,7 +196,7 @@ func printSurvivors(out io.Writer, members []nodeops.Member) error {
 		case note == "" && len(s.Notices) > 0:
 			note = s.Notices[0]
 		}
-		rows = append(rows, []string{m.Node.Address, s.NodeID, string(s.Condition), strconv.FormatUint(s.Raft.Last.Term, 10),
+		rows = append(rows, []string{m.Node.Label(), s.NodeID, string(s.Condition), strconv.FormatUint(s.Raft.Last.Term, 10),
 			strconv.FormatUint(s.Raft.Last.Index, 10), strconv.Itoa(len(s.Raft.Copies)), note})
 	}
 	return printTable(out, rows)

@@ -59,20 +59,19 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 }
 
 func printNodeStatus(c *cobra.Command, outcomes []nodeclient.Outcome[operator.NodeStatus], list expiryreport.List, wholeList bool) error {
-	w := c.OutOrStdout()
 	errs := []error{printOutcomes(c, commandline.Text, outcomes, statusHeader, statusRow)}
 	for _, o := range outcomes {
 		if o.Err == nil {
-			errs = append(errs, printStatusSection(w, o.Node.Address, o.Result.Findings(list.Now)))
+			errs = append(errs, printStatusSection(c, o.Node.Label(), o.Result.Findings(list.Now)))
 		}
 	}
 	lines := dueLines(list)
 	if wholeList {
-		errs = append(errs, printExpiryTable(w, list))
+		errs = append(errs, printExpiryTable(c.OutOrStdout(), list))
 	} else {
 		lines = append(lines, undatedLines(list)...)
 	}
-	errs = append(errs, printStatusSection(w, "Expiry", lines))
+	errs = append(errs, printStatusSection(c, "Expiry", lines))
 	return errors.Join(errs...)
 }
 

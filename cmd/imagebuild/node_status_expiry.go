@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/expiry"
@@ -21,7 +23,7 @@ func newExpiryList(outcomes []nodeclient.Outcome[operator.NodeStatus], own []exp
 	l.Add("this machine", own)
 	for _, o := range outcomes {
 		if o.Err == nil {
-			l.Add(o.Node.Address, o.Result.Expiry)
+			l.Add(o.Node.Label(), o.Result.Expiry)
 		}
 	}
 	return l
@@ -81,7 +83,7 @@ func undatedLines(l expiryreport.List) []string {
 }
 
 // printStatusSection prints lines, which may be a node's text, below a heading. Without lines it prints nothing.
-func printStatusSection(w io.Writer, heading string, lines []string) error {
+func printStatusSection(c *cobra.Command, heading string, lines []string) error {
 	if len(lines) == 0 {
 		return nil
 	}
@@ -89,6 +91,6 @@ func printStatusSection(w io.Writer, heading string, lines []string) error {
 	for _, line := range lines {
 		text += "  " + page.Printable(line) + "\n"
 	}
-	_, err := io.WriteString(w, text)
+	_, err := io.WriteString(c.OutOrStdout(), withNames(c, text))
 	return err
 }

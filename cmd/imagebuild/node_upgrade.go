@@ -115,7 +115,7 @@ func (f *changeFlags) planUpgrade(c *cobra.Command, nodes []*nodeclient.Node, u 
 	}
 	plan, err := f.planFor(c, nodes, action)
 	for _, answer := range answers {
-		plan.Text += page.Printable(answer.Node.Address+" "+answer.Result.Summary) + ".\n"
+		plan.Text += page.Printable(answer.Node.Label()+" "+answer.Result.Summary) + ".\n"
 	}
 	return plan, err
 }

@@ -143,7 +143,7 @@ func (f *rolloutFlags) run(c *cobra.Command, command []string) error {
 		target.UnfetchedBackup = func(ctx context.Context, id string) time.Time { return removal.UnfetchedBackup(ctx, session, id) }
 	}
 	r := rollout.New(source, target, f.timeout, func(line string) {
-		fmt.Fprintf(c.OutOrStdout(), "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), page.Printable(line))
+		fmt.Fprintf(c.OutOrStdout(), "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), page.Printable(withNames(c, line)))
 	})
 	r.All = f.all
 	r.Adopt = f.adopt

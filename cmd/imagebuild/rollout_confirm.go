@@ -18,7 +18,7 @@ func (f *rolloutFlags) printPlan(c *cobra.Command, r *rollout.Rollout) error {
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), plan)
 	}
-	_, err = fmt.Fprint(c.OutOrStdout(), plan)
+	_, err = fmt.Fprint(c.OutOrStdout(), plan.Text(commandline.NamesOf(c)))
 	return err
 }
 
@@ -29,7 +29,7 @@ func (f *rolloutFlags) confirm(c *cobra.Command, r *rollout.Rollout, command []s
 		if err != nil {
 			return commandline.Plan{}, err
 		}
-		plan := commandline.Plan{Text: nodes.String() + "\n", Recheck: true}
+		plan := commandline.Plan{Text: nodes.Text(commandline.NamesOf(c)) + "\n", Recheck: true}
 		f.addSteps(&plan, nodes, command)
 		for _, n := range nodes.Nodes {
 			if n.Order == 0 && !n.RunsTarget {

@@ -105,7 +105,7 @@ func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holde
 	}
 	err = saveShares(c, out, h, kept)
 	for _, k := range others {
-		fmt.Fprintf(out, "%s still keeps %s.\n", k.At.Address, k)
+		fmt.Fprintf(out, "%s still keeps %s.\n", k.At.Label(), k)
 	}
 	return err
 }
@@ -195,7 +195,7 @@ func printSecrets(c *cobra.Command, format string, all []listedSecret) error {
 		}
 		rows = append(rows, []string{s.ID, s.Owner, s.Kind, made, cmp.Or(fmt.Sprintf("%.8s", s.Ceremony), "bootstrap"), agekey.Short(s.Recipient), s.Node + s.File})
 	}
-	return printTable(c.OutOrStdout(), rows)
+	return printNodeTable(c, c.OutOrStdout(), rows)
 }
 
 func newSharesPrintCommand() *cobra.Command {

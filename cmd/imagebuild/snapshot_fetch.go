@@ -178,5 +178,5 @@ func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupf
 	if len(rows) == 1 {
 		return nil
 	}
-	return printTable(c.OutOrStdout(), rows)
+	return printNodeTable(c, c.OutOrStdout(), rows)
 }

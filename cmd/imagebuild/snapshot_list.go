@@ -158,7 +158,7 @@ func printListings(c *cobra.Command, format string, listings []snapshot.Listing)
 	if format == commandline.JSON {
 		err = commandline.WriteJSON(c.OutOrStdout(), map[string]any{"schema": "strongroom.snapshot-list/v1", "sinks": listings})
 	} else if len(rows) > 1 {
-		err = printTable(c.OutOrStdout(), rows)
+		err = printNodeTable(c, c.OutOrStdout(), rows)
 	}
 	return errors.Join(append(failures, err)...)
 }

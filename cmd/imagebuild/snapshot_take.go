@@ -50,7 +50,7 @@ machine. The command requires the role operator.`,
 			if f.json() {
 				err = commandline.WriteJSON(c.OutOrStdout(), map[string]any{"address": n.Address, "result": result})
 			} else if len(rows) > 1 {
-				err = printTable(c.OutOrStdout(), rows)
+				err = printNodeTable(c, c.OutOrStdout(), rows)
 			}
 			return errors.Join(append(failures, err)...)
 		},

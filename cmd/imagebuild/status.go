@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -65,7 +64,7 @@ Exit codes:
 		if *format == commandline.JSON {
 			err = commandline.WriteJSON(c.OutOrStdout(), report)
 		} else {
-			err = printOverview(c.OutOrStdout(), report)
+			err = printOverview(c, report)
 		}
 		return cmp.Or(err, overviewVerdict(report))
 	}
@@ -85,7 +84,8 @@ func overviewVerdict(r *clusterstatus.Report) error {
 	return nil
 }
 
-func printOverview(w io.Writer, r *clusterstatus.Report) error {
+func printOverview(c *cobra.Command, r *clusterstatus.Report) error {
+	w := c.OutOrStdout()
 	tables := [][][]string{r.Summary()}
 	if len(r.Nodes) > 0 {
 		tables = slices.Insert(tables, 0, overviewRows(r.Nodes))
@@ -93,17 +93,17 @@ func printOverview(w io.Writer, r *clusterstatus.Report) error {
 	fmt.Fprintln(w, page.Printable(r.Headline()))
 	for _, rows := range tables {
 		fmt.Fprintln(w)
-		if err := printTable(w, rows); err != nil {
+		if err := printNodeTable(c, w, rows); err != nil {
 			return err
 		}
 	}
-	if err := printTasks(w, "Blocked connections", r.BlockedConnections()); err != nil {
+	if err := printTasks(c, "Blocked connections", r.BlockedConnections()); err != nil {
 		return err
 	}
-	return printTasks(w, "To do", r.Tasks)
+	return printTasks(c, "To do", r.Tasks)
 }
 
-func printTasks(w io.Writer, heading string, tasks []clusterdir.Task) error {
+func printTasks(c *cobra.Command, heading string, tasks []clusterdir.Task) error {
 	var lines []string
 	for _, task := range tasks {
 		lines = append(lines, "* "+task.Text)
@@ -111,7 +111,7 @@ func printTasks(w io.Writer, heading string, tasks []clusterdir.Task) error {
 			lines = append(lines, "    "+command)
 		}
 	}
-	return printStatusSection(w, heading, lines)
+	return printStatusSection(c, heading, lines)
 }
 
 // overviewRows returns some columns of the table of node status.

@@ -2,8 +2,11 @@ package main
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -30,7 +33,7 @@ func TestBlockedConnectionIsShownAndLeavesTheExitCode(t *testing.T) {
 		Remedy:       []clusterdir.Task{{Text: "Write:", Commands: []string{`egress = ["10.4.0.7:636"]`}}},
 	}}
 	var printed strings.Builder
-	must.NoError(t, errors.Join(printOverview(&printed, r), overviewVerdict(r)))
+	must.NoError(t, errors.Join(printOverview(printingTo(&printed), r), overviewVerdict(r)))
 	_, section, _ := strings.Cut(printed.String(), "Blocked connections:")
 	if !strings.Contains(section, ` egress = ["10.4.0.7:636"]`+"\n") || strings.Contains(section, "\x1b") {
 		t.Errorf("got %q", printed.String())
@@ -43,7 +46,7 @@ func TestStatusShowsNodesAndTasksWithoutControlCharacters(t *testing.T) {
 		Verdict: &operator.Verification{Verdict: "pass"}, Image: operator.Image{Version: "\x1b[2J"},
 	}
 	var printed strings.Builder
-	must.NoError(t, printOverview(&printed, &clusterstatus.Report{
+	must.NoError(t, printOverview(printingTo(&printed), &clusterstatus.Report{
 		Cluster: "prod", State: clusterstatus.Serving,
 		Nodes: []clusterstatus.Node{{Name: "a", Status: active}, {Name: "b"}},
 		Tasks: []clusterdir.Task{{Text: "\x1b[2J Act.", Commands: []string{"imagebuild up prod"}}},
@@ -54,4 +57,10 @@ func TestStatusShowsNodesAndTasksWithoutControlCharacters(t *testing.T) {
 			t.Errorf("got %q, want %q and no control character", words, want)
 		}
 	}
+}
+
+func printingTo(w io.Writer) *cobra.Command {
+	c := &cobra.Command{}
+	c.SetOut(w)
+	return c
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 
 	"github.com/spf13/cobra"
 
@@ -78,13 +77,12 @@ func (f *unsealFlags) withoutSkipped(cluster *connection, targets []*holder.Targ
 	reasons := f.unsealer.SkipReasons(targets, adopted)
 	var counted []*holder.Target
 	for _, t := range targets {
-		host, _, _ := net.SplitHostPort(t.Node.Address)
 		switch reasons[t] {
 		case holder.OldServer:
 		case holder.LeftOut:
-			f.unsealer.Say("warning: a recovery has left " + host + " out, so it needs no share. " + cluster.dir.Command("status") + " says what to do.")
+			f.unsealer.Say("warning: a recovery has left " + t.Node.Label() + " out, so it needs no share. " + cluster.dir.Command("status") + " says what to do.")
 		case holder.NotStarted:
-			f.unsealer.Say("warning: " + host + " does not answer, and is not known as a member. Run the command again when it has started.")
+			f.unsealer.Say("warning: " + t.Node.Label() + " does not answer, and is not known as a member. Run the command again when it has started.")
 		default:
 			counted = append(counted, t)
 		}

@@ -85,7 +85,7 @@ func forgetShares(c *cobra.Command, format string, nodes []*nodeclient.Node) err
 			plan.Warn("%s keeps what it remembers: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
 			continue
 		}
-		plan.Step("Have %s (node %.8s of the cluster %q) destroy the shares that it remembers.", o.Node.Address, o.Result.NodeID, o.Result.Cluster)
+		plan.Step("Have %s (%s) destroy the shares that it remembers.", o.Node.Address, o.Node.Introduce(o.Result.NodeID, o.Result.Cluster))
 	}
 	plan.Warn("Make sure that enough holders still have their shares. Without them, a node that restarts stays sealed for good.")
 	if err := commandline.ConfirmPlan(c, plan); err != nil {

@@ -102,7 +102,7 @@ func (f *upFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return verdictOfDryRun(r, err)
 	}
-	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(describeOutcome(r, outcome, time.Since(began)))); err != nil {
+	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(withNames(c, describeOutcome(r, outcome, time.Since(began))))); err != nil {
 		return err
 	}
 	if outcome.Waits {

@@ -74,7 +74,7 @@ func (v View) Diagnose(dir Directory) Diagnosis {
 		case f.Cause == falseRemoval:
 			d[i].Command = dir.Command("up", "--replace-machine", f.Nodes[0].Name)
 		case f.Unit != "":
-			d[i].Command = dir.Command("node logs", "--node", f.Nodes[0].Address, "--lines", "100", f.Unit)
+			d[i].Command = dir.Command("node logs", "--node", f.Nodes[0].Name, "--lines", "100", f.Unit)
 		}
 	}
 	slices.SortStableFunc(d, func(a, b Fault) int { return cmp.Compare(a.Kind, b.Kind) })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -28,6 +29,8 @@ type Run struct {
 	Program string
 	// Say shows a sentence, and makes it printable. Calls may overlap.
 	Say func(string)
+	// Names gets the names, addresses and ids of the nodes, for all that is shown. It may be nil.
+	Names *alias.Table
 	// Output gets what the commands print.
 	Output io.Writer
 	// Progress shows what a step waits for. It may be nil.

@@ -11,7 +11,7 @@ import (
 // SayStillSealed reports why this person's key share has not unsealed a node. The remedies need flags of unseal, so it
 // refers to that command.
 func (r *Run) SayStillSealed(n Node, err error) {
-	r.Say(explainStillSealed(n.Name, err, r.Dir.Command("unseal", "--node", n.Address)))
+	r.Say(explainStillSealed(n.Name, err, r.Dir.Command("unseal", "--node", n.Name)))
 }
 
 func explainStillSealed(name string, err error, unseal string) string {

@@ -44,6 +44,7 @@ func (r *Run) Connect(location Location) (*nodeclient.Session, error) {
 	}
 	record, _ := r.Dir.Record() // up and status report a damaged file. The nodes have their own records.
 	session.LearnRecoveries(record.Recoveries)
+	session.UseNames(r.Names, location.Names)
 	return session, nil
 }
 

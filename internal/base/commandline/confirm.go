@@ -38,7 +38,7 @@ func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
 		return confirmOnTerminal(c, plan, makePlan)
 	}
 
-	fmt.Fprint(cmp.Or(plan.Record, c.ErrOrStderr()), plan)
+	fmt.Fprint(cmp.Or(plan.Record, c.ErrOrStderr()), plan.withNames(c))
 	if Agreed(c) {
 		return nil
 	}
@@ -59,7 +59,7 @@ func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error
 	if isTerminal(plan.Record) {
 		screen = plan.Record
 	}
-	fmt.Fprint(screen, plan)
+	fmt.Fprint(screen, plan.withNames(c))
 	if asks {
 		if err := ask(c, screen, plan); err != nil {
 			return err
@@ -70,7 +70,7 @@ func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error
 	}
 	// The record follows the answer, because a pipe to tee would print it below the question.
 	if plan.Record != nil && plan.Record != screen {
-		fmt.Fprint(plan.Record, plan)
+		fmt.Fprint(plan.Record, plan.withNames(c))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/page"
 )
 
@@ -53,6 +54,21 @@ func (p Plan) String() string {
 	return b.String()
 }
 
+// withNames returns the plan with the names of the nodes. Its text may be aligned, and stays as it is.
+func (p Plan) withNames(c *cobra.Command) string {
+	text := p.Text
+	p.Text = ""
+	return text + NamesOf(c).Replace(p.String())
+}
+
+// NamesOf returns the names of the nodes that a command has met so far. It may return nil.
+func NamesOf(c *cobra.Command) *alias.Table {
+	if c.Context() == nil {
+		return nil
+	}
+	return alias.From(c.Context())
+}
+
 // changes returns the part of the plan that must still hold after the answer. Tables and warnings may quote errors,
 // which differ at each attempt.
 func (p Plan) changes() string {
@@ -65,7 +81,7 @@ func (p Plan) changes() string {
 // preview writes the plan as the result of the command.
 func (p Plan) preview(c *cobra.Command) error {
 	if format, _ := c.Flags().GetString("format"); format != JSON {
-		_, err := fmt.Fprint(c.OutOrStdout(), p)
+		_, err := fmt.Fprint(c.OutOrStdout(), p.withNames(c))
 		return err
 	}
 	if p.Document != nil {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
@@ -40,6 +41,9 @@ func Kind(reason string) string { return port.ReplaceAllString(reason, "") }
 // Display keeps a status line below the other output of a terminal. Anything else is a log, which gets whole lines.
 // A Display is safe for concurrent use. Begin, Show and Wait do nothing on a nil Display.
 type Display struct {
+	// Names names the nodes in the states. It may be nil.
+	Names *alias.Table
+
 	out io.Writer
 	// columns returns 0 for a log.
 	columns func() int
@@ -215,7 +219,7 @@ func (d *Display) print(text string) {
 
 func (d *Display) line(text string) string {
 	waited := time.Since(d.step.began).Truncate(time.Second)
-	return strings.TrimSpace(fmt.Sprintf("%s (%s) %s", d.step.label, waited, page.PrintableLines(text)))
+	return strings.TrimSpace(fmt.Sprintf("%s (%s) %s", d.step.label, waited, page.PrintableLines(d.Names.Replace(text))))
 }
 
 func (d *Display) erase() {

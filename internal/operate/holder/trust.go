@@ -31,6 +31,9 @@ type Recipient struct {
 // String describes the machine within a sentence.
 func (r *Recipient) String() string {
 	facts := []string{fmt.Sprintf("node %.8s of the cluster %q", r.Status.NodeID, r.Status.Cluster), "not attested"}
+	if !r.First { // The id of a new machine is what the holder compares with the admin.
+		facts[0] = r.Introduce(fmt.Sprintf("%.8s", r.Status.NodeID), r.Status.Cluster)
+	}
 	if r.Machine.TPM != "" {
 		facts[1] = fmt.Sprintf("attested by the TPM %.12s", r.Machine.TPM)
 	}

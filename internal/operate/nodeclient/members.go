@@ -37,6 +37,7 @@ func (s *Session) Members(ctx context.Context) ([]Outcome[operator.NodeStatus], 
 	for _, e := range s.entries() {
 		if members := asked[e.Address].Result.Members; members != nil && len(members.List) <= maxMembers {
 			lists = append(lists, *members)
+			s.learnMemberNames(members.List)
 		}
 	}
 	s.remember(func(c *Context) { c.reconcile(lists, func(e Entry) bool { return asked[e.Address].Err == nil }) })

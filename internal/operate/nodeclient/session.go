@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
 
@@ -39,6 +40,7 @@ type Session struct {
 	choices     sync.Map // which of the client's certificates is in use, by address
 	presented   sync.Map // the nodes' chains, by address
 	clusterCA   *x509.CertPool
+	names       *alias.Table // may be nil
 
 	mu      sync.Mutex
 	context *Context

@@ -7,12 +7,16 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 )
 
 // String returns the plan as a table, followed by its steps and remarks.
-func (p Plan) String() string {
+func (p Plan) String() string { return p.Text(nil) }
+
+// Text is [Plan.String] with the names of the nodes, which may be nil.
+func (p Plan) Text(names *alias.Table) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tHOST\tROLE\tIMAGE\tVERDICT\t"+map[bool]string{false: "REPLACED", true: "UPGRADED"}[p.InPlace])
@@ -30,7 +34,7 @@ func (p Plan) String() string {
 		case n.RunsTarget:
 			when = "no: runs " + p.ImageVersion
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", page.Printable(n.ID), page.Printable(n.Host), n.Role,
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", page.Printable(names.Name(n.ID)), page.Printable(n.Host), n.Role,
 			page.Printable(n.Image), page.Printable(cmp.Or(n.AgentError, n.Verdict)), when)
 	}
 	if len(p.Steps) > 0 {
@@ -50,5 +54,5 @@ func (p Plan) String() string {
 		fmt.Fprintf(table, "\nThe rollout would be refused: %s\n", hints.Text(page.Printable(reason), page.Printable(hint)))
 	}
 	_ = table.Flush() // A builder does not fail.
-	return text.String()
+	return names.Replace(text.String())
 }
