@@ -28,6 +28,8 @@ func TestCompletion(t *testing.T) {
 	program.Completes(t, map[string]string{"verify --stage": "member", "verify --format": "sarif"})
 }
 
+func TestMistypedReadingCommandLeadsToNoChange(t *testing.T) { docstest.SuggestsNoChange(t, root()) }
+
 func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, root()) }
 
 func TestCommandsAndFlagsInHints(t *testing.T) { commandtest.Hints(t, root()) }

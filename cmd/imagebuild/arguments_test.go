@@ -18,7 +18,10 @@ func TestTypingMistakesGetASuggestion(t *testing.T) {
 		"inspcet --help":         `did you mean "imagebuild inspect"?`,
 		"restore":                `did you mean "imagebuild snapshot restore"?`,
 		"backup":                 `did you mean "imagebuild snapshot"?`,
-		"lab staus":              `did you mean "imagebuild lab start" or "imagebuild lab status"?`,
+		"lab staus":              `did you mean "imagebuild lab status"?`,
+		"node report prod":       `did you mean "imagebuild fleet"?`,
+		"node restrat prod":      `did you mean "imagebuild node restart"?`,
+		"node verify":            `did you mean "imagebuild verify" or "imagebuild snapshot verify"?`,
 		"lab upp --nodes 3":      `did you mean "imagebuild lab up"?`,
 		"metal chek ks.cfg":      `did you mean "imagebuild metal check"?`,
 		"controls --fromat json": "did you mean --format?",
@@ -28,6 +31,10 @@ func TestTypingMistakesGetASuggestion(t *testing.T) {
 			t.Errorf("%s: exit status %d, %q, want %s", args, code, stderr, want)
 		}
 	}
+}
+
+func TestMistypedReadingCommandLeadsToNoChange(t *testing.T) {
+	docstest.SuggestsNoChange(t, newRootCommand())
 }
 
 func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, newRootCommand()) }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -83,7 +84,7 @@ func (f *destroyFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return verdictOfDryRun(r, err)
 	}
-	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(describeRemains(r, remains))); err != nil {
+	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(describeRemains(c.Context(), r, remains))); err != nil {
 		return err
 	}
 	if remains.Waits {
@@ -92,7 +93,7 @@ func (f *destroyFlags) run(c *cobra.Command) error {
 	return nil
 }
 
-func describeRemains(r *clusterdir.Run, remains reconcile.Remains) string {
+func describeRemains(ctx context.Context, r *clusterdir.Run, remains reconcile.Remains) string {
 	var b strings.Builder
 	switch {
 	case remains.Waits:
@@ -101,7 +102,7 @@ func describeRemains(r *clusterdir.Run, remains reconcile.Remains) string {
 	case remains.Steps == 0:
 		b.WriteString("There is nothing to destroy.\n")
 	default:
-		fmt.Fprintf(&b, "\nThe cluster %s is destroyed. Commit %s, so that the others have its state.\n", r.Provider.Cluster().Name, r.Dir)
+		fmt.Fprintf(&b, "\nThe cluster %s is destroyed.%s\n", r.Provider.Cluster().Name, commitReminder(ctx, r.Dir))
 	}
 	byCost := map[bool][]clusterdir.Task{}
 	for _, left := range remains.Left {

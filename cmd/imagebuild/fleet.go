@@ -30,6 +30,8 @@ func newFleetCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "fleet (--prometheus URL | DIR)",
 		Short: "Write the auditor's report of a cluster, or one page about many nodes",
+
+		SuggestFor: []string{"node report"},
 		Long: `fleet writes one HTML page, which loads nothing from the network, runs no script, and can be printed. --format json
 writes the same facts for a program.
 

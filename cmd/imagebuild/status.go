@@ -27,7 +27,7 @@ func newStatusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status DIR",
 		Short: "Summarize the cluster of a directory, and list what people should do",
-		Long: `status shows the nodes and their verdicts, the quorum, the age of the last backup and rehearsal, what expires next,
+		Long: `status shows the nodes and their verdicts, the quorum, the age of the last backup and restore test, what expires next,
 and whether the directory differs from what runs. Below that, it lists what people should do, with the commands. It
 requires the role reader, and also works while the cluster is sealed or nodes are silent.
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/reconcile"
 )
 
@@ -35,7 +37,7 @@ func newUpCommand() *cobra.Command {
 		Use:   "up DIR",
 		Short: "Start the cluster of a directory, and keep it as the directory describes it",
 		Long: `up compares a directory of "imagebuild init" with what runs, shows each change, asks, and applies it. It bakes the
-image, starts the machines, unseals them with your key share, and takes and rehearses a backup. After a change of the
+image, starts the machines, unseals them with your key share, and takes a backup and tests its restore. After a change of the
 directory it reloads, upgrades, adds or removes nodes. You can interrupt it and run it again, also on another computer.
 "imagebuild help keep" describes each task.
 
@@ -102,7 +104,7 @@ func (f *upFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return verdictOfDryRun(r, err)
 	}
-	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(withNames(c, describeOutcome(r, outcome, time.Since(began))))); err != nil {
+	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(withNames(c, describeOutcome(c.Context(), r, outcome, time.Since(began))))); err != nil {
 		return err
 	}
 	if outcome.Waits {
@@ -130,12 +132,12 @@ func verdictOfDryRun(r *clusterdir.Run, err error) error {
 	return err
 }
 
-func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration) string {
+func describeOutcome(ctx context.Context, r *clusterdir.Run, o reconcile.Outcome, took time.Duration) string {
 	var b strings.Builder
 	if o.Steps == 0 && !o.Waits {
 		b.WriteString("There is nothing to do.\n")
 	} else {
-		fmt.Fprintf(&b, "\nThis run took %s. Commit %s, so that the others have its state.\n", took.Round(time.Second), r.Dir)
+		fmt.Fprintf(&b, "\nThis run took %s.%s\n", took.Round(time.Second), commitReminder(ctx, r.Dir))
 	}
 	cluster := r.Provider.Cluster()
 	if serving := o.View.Select(clusterdir.Node.Serves); len(serving) > 0 {
@@ -156,6 +158,14 @@ func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration)
 	}
 	writeTasks(&b, "To do", o.Tasks)
 	return b.String()
+}
+
+// commitReminder returns a sentence that follows another one, or "" if git has nothing to commit.
+func commitReminder(ctx context.Context, dir clusterdir.Directory) string {
+	if worktree.IsCommitted(ctx, dir) {
+		return ""
+	}
+	return fmt.Sprintf(" Commit %s, so that the others have its state.", dir)
 }
 
 func writeTasks(b *strings.Builder, heading string, tasks []clusterdir.Task) {

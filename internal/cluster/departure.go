@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -28,7 +30,28 @@ func (a activeNode) Write(ctx context.Context, path string, body, out any) error
 func (j *Joiner) departure(done func(string)) *quorum.Removal {
 	return &quorum.Removal{
 		API: j.departureAPI(), Member: j.Identity.NodeID, Tolerate: true, Expiry: j.Limits.Lock, Pace: 2 * j.Limits.Pace, Log: j.Log,
+		Boot:     bootID(),
 		StepDown: func(ctx context.Context) error { return j.stepDownOnce(ctx, done) },
+	}
+}
+
+// bootID returns "" if the kernel does not say.
+func bootID() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(id))
+}
+
+// freeLockOfEarlierBoot spares the next node the wait for the lock under which this one has rebooted.
+func (j *Joiner) freeLockOfEarlierBoot(ctx context.Context) {
+	if j.hasFreedLock || !j.Session.Possible() || j.token(ctx) != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	err := j.departure(func(string) {}).ReleaseEarlierBoot(ctx)
+	j.hasFreedLock = err == nil
+	if err != nil {
+		j.Log.DebugContext(ctx, "cannot look for this node's lock, which expires by itself", "error", err)
 	}
 }
 

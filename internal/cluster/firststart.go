@@ -68,3 +68,24 @@ func (c checked) isUnreachable() bool {
 type UnreachableMinorityError struct{ Err error }
 
 func (e UnreachableMinorityError) Error() string { return e.Err.Error() }
+
+// bootstrapTime is how long a new cluster may take to get the logins and policies of its nodes.
+const bootstrapTime = 3 * time.Minute
+
+// noLogin returns the refusal of a node that the active node does not let in, or not far enough.
+func noLogin(hint, reason string) *Refusal {
+	r := failed(hint, "%s", reason)
+	r.lacksLogin = true
+	return r
+}
+
+// mayAwaitBootstrap reports whether a refusal may only mean that the first node is still setting the cluster up.
+func (j *Joiner) mayAwaitBootstrap(r *Refusal) bool {
+	if !r.lacksLogin {
+		return false
+	}
+	if j.lacksLoginSince.IsZero() {
+		j.lacksLoginSince = time.Now()
+	}
+	return time.Since(j.lacksLoginSince) < bootstrapTime
+}

@@ -99,6 +99,8 @@ type Joiner struct {
 	assessed   assessment
 
 	auditRepair      auditRepair
+	lacksLoginSince  time.Time
+	hasFreedLock     bool                 // that of an earlier boot, if there was one
 	unreachableSince map[string]time.Time // by address, while there is no cluster
 
 	mu     sync.Mutex
@@ -193,6 +195,7 @@ func (j *Joiner) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := j.Once(ctx)
 		if err == nil {
+			j.freeLockOfEarlierBoot(ctx)
 			j.watch(ctx)
 			j.stopIfRemoved(ctx)
 			continue

@@ -95,7 +95,9 @@ func (j *Joiner) checkConflict(ctx context.Context, p *pass) error {
 	if err := j.Session.Keep(limited, client); err != nil && !j.Session.HasToken() {
 		canLogInLater := errors.As(err, new(refusedAddressError)) // through its own server
 		if j.NonVoters && !canLogInLater {
-			return failed("create the login role before the node joins: see imagebuild help create-roles", "this node would join as a non-voter and never be promoted: %v", err)
+			reason, _ := hints.Split(err.Error())
+			return noLogin("create the login role before the node joins: see imagebuild help create-roles",
+				"this node would join as a non-voter and never be promoted: "+reason)
 		}
 		p.nonVoter = j.NonVoters
 		j.Log.WarnContext(ctx, "joining without a check for duplicate members", "error", err)
@@ -109,7 +111,7 @@ func (j *Joiner) checkConflict(ctx context.Context, p *pass) error {
 	if err != nil {
 		j.Session.renewIfRefused(err)
 		if j.NonVoters {
-			return failed(tokenHint(err), "cannot list the members: %s", vault.Reason(err))
+			return noLogin(tokenHint(err), "cannot list the members: "+vault.Reason(err))
 		}
 		j.Log.WarnContext(ctx, "joining without a check for duplicate members", "error", vault.Reason(err))
 		return nil

@@ -228,6 +228,14 @@ func TestLoginRefused(t *testing.T) {
 		err := j.Once(t.Context())
 		if p.nonVoters {
 			expectRefusal(t, err, ByJoin, false, "never be promoted")
+			if s := j.Status(); s.State != Prove || s.Hint != "" {
+				t.Errorf("while a bootstrap may still create the role, the status is %+v", s)
+			}
+			j.lacksLoginSince = time.Now().Add(-bootstrapTime)
+			expectRefusal(t, j.Once(t.Context()), ByJoin, false, "never be promoted")
+			if s := j.Status(); s.State != Failed || !strings.Contains(s.Hint, "create the login role") || strings.Contains(s.Reason, `\n`) {
+				t.Errorf("later, the status is %+v", s)
+			}
 			return
 		}
 		if err != nil || !strings.HasSuffix(seen.names(), "listed ready") || j.Status().Voter {

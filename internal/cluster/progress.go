@@ -44,6 +44,15 @@ func (j *Joiner) repeating() bool {
 // fail reports why a pass failed. A state that waits for people stays.
 func (j *Joiner) fail(err error) error {
 	r := asRefusal(err)
+	if j.mayAwaitBootstrap(r) {
+		j.failedAt = j.state
+		j.update(func(s *Status) {
+			s.State = Prove
+			s.Reason = "waits until the cluster lets this node log in"
+			s.Hint = ""
+		})
+		return r
+	}
 	state := Failed
 	switch {
 	case r.unfit:

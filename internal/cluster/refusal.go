@@ -3,6 +3,8 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
@@ -29,24 +31,29 @@ const (
 
 // Refusal is the error of a join or leave. A final one lasts until somebody changes something; another may pass by itself.
 type Refusal struct {
-	Kind    Kind
-	Final   bool
-	Reason  string
-	hint    string
-	unfit   bool // the node could not take over as the active node
-	foreign bool // see [Origin]
+	Kind       Kind
+	Final      bool
+	Reason     string
+	hint       string
+	unfit      bool // the node could not take over as the active node
+	foreign    bool // see [Origin]
+	lacksLogin bool // as is usual until a new cluster's bootstrap has finished
 }
 
 func (r *Refusal) Error() string { return hints.Text(r.Reason, r.hint) }
 
 // refuse returns a final refusal.
 func refuse(hint, reason string, args ...any) *Refusal {
-	return &Refusal{Kind: ByJoin, Final: true, Reason: fmt.Sprintf(reason, args...), hint: hint}
+	r := failed(hint, reason, args...)
+	r.Final = true
+	return r
 }
 
-// failed returns a refusal that may pass by itself.
+// failed returns a refusal that may pass by itself. The hint of an error that the reason quotes follows the given one.
 func failed(hint, reason string, args ...any) *Refusal {
-	return &Refusal{Kind: ByJoin, Reason: fmt.Sprintf(reason, args...), hint: hint}
+	message, quotedHint := hints.Split(fmt.Sprintf(reason, args...))
+	both := slices.DeleteFunc([]string{hint, quotedHint}, func(h string) bool { return h == "" })
+	return &Refusal{Kind: ByJoin, Reason: message, hint: strings.Join(both, "; ")}
 }
 
 func asRefusal(err error) *Refusal {
@@ -54,6 +61,5 @@ func asRefusal(err error) *Refusal {
 	if errors.As(err, &r) {
 		return r
 	}
-	reason, hint := hints.Split(err.Error())
-	return failed(hint, "%s", reason)
+	return failed("", "%v", err)
 }

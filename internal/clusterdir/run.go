@@ -25,6 +25,8 @@ type Run struct {
 	Image Image
 	// Attended means that a person follows the run, and can act while it waits.
 	Attended bool
+	// OwnFile returns the path of a file about this cluster that stays on this computer, outside the directory. It may be nil.
+	OwnFile func(name string) (string, error)
 	// Program is the path of imagebuild.
 	Program string
 	// Say shows a sentence, and makes it printable. Calls may overlap.

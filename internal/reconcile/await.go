@@ -166,6 +166,7 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 	defer u.Progress.Show()
 	seen := map[any]bool{}
 	progressed := time.Now()
+	outage := commonFailure{size: u.Provider.Cluster().Size}
 	note := func(key any) {
 		if !seen[key] {
 			seen[key] = true
@@ -183,11 +184,13 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 		}
 		faults := v.Diagnose(u.Dir)
 		reasons = unexplained(v, faults, reasons)
-		lines := append(faults.Lines(), reasons...)
 		if u.isShutOut(v) {
 			return v, u.lacksKeysError()
 		}
-		u.Progress.Wait(lines...)
+		u.showWait(faults, reasons)
+		if err := outage.check(v, faults); err != nil {
+			return v, err
+		}
 		for _, f := range faults {
 			note(keyOf(f))
 		}
@@ -198,7 +201,7 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 			u.reportUnreachable(ctx, v)
 		}
 		if time.Since(progressed) > u.Options.Timeout {
-			return v, u.timeoutError(ctx, v, lines)
+			return v, u.timeoutError(ctx, v, append(faults.Lines(), reasons...))
 		}
 	}
 	return clusterdir.View{}, ctx.Err()

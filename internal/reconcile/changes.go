@@ -7,27 +7,26 @@ import (
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
-// describeChanges returns the text above the steps of a plan. It lists the unchanged recipients too, because whoever can add
-// one can also edit the earlier settings in the directory.
+// describeChanges returns the text above the steps of a plan.
 func (p *planner) describeChanges(appliesDirectory bool) string {
 	if p.confirmed != nil {
 		return p.describeFurtherChanges()
 	}
-	recipients := "These keys get secrets, and these CAs are trusted:\n" + p.Recipients.String()
 	heading, earlier := p.earlierSettings()
 	changes := p.Settings.Since(earlier...)
 	mayApplyAll := p.mode&(changing|restoring) != 0 && p.stale == nil
 	switch {
 	case len(changes) > 0 && (appliesDirectory || mayApplyAll):
-		return heading + changes.String() + recipients
+		return heading + changes.String() + p.describeRecipients(changes)
 	case !appliesDirectory:
 		return ""
 	case earlier == nil && p.established:
-		return "The earlier settings are unknown, so any of these may be new:\n" + p.Settings.String() + recipients
-	case earlier != nil && len(p.otherConfig) > 0:
-		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" + recipients
+		return "The earlier settings are unknown, so any of these may be new:\n" + p.Settings.String() + p.describeRecipients(nil)
+	case earlier != nil && len(p.otherConfig) > 0 && !p.finishesRestore(p.observedState):
+		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" +
+			p.describeRecipients(nil)
 	}
-	return recipients
+	return p.describeRecipients(nil)
 }
 
 // describeFurtherChanges repeats nothing that an earlier plan of this run has shown.

@@ -41,6 +41,10 @@ func (u *up) reportFaults(v clusterdir.View) {
 		if isMoot := v.Serves() && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, stays); isMoot {
 			continue
 		}
+		if f.Kind == readiness.FailingUnit {
+			u.reportFailingUnit(f)
+			continue
+		}
 		if _, repeated := u.reportedFaults.LoadOrStore(keyOf(f), true); !repeated {
 			u.Say(f.String())
 		}

@@ -161,7 +161,11 @@ func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
 	if err != nil || f.stale != nil {
 		return err
 	}
-	return u.finishRevision(ctx, f)
+	u.reportNewRecipients(f)
+	if err := u.finishRevision(ctx, f); err != nil {
+		return err
+	}
+	return u.saveAppliedRecipients(f.Recipients)
 }
 
 // finishRevision writes nothing if the cluster and the directory know the same finished revision.

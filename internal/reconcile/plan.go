@@ -20,6 +20,7 @@ type plan struct {
 	// consumesOptions keeps the next round from replacing a machine again.
 	consumesOptions bool
 	isFirstStart    bool
+	stepsDone       int // by the earlier plans of this run
 }
 
 func (p *plan) privilege() privilege {
@@ -39,7 +40,7 @@ func (p *plan) titles() []string {
 }
 
 func (p *plan) shown() commandline.Plan {
-	shown := commandline.Plan{Text: p.changes, Steps: p.titles(), Warnings: p.warnings}
+	shown := commandline.Plan{Text: p.changes, Steps: p.titles(), Warnings: p.warnings, StepsDone: p.stepsDone}
 	if p.blocked != nil {
 		shown.Warn("The rest cannot be done: %s", inOneLine(p.blocked))
 	}

@@ -58,7 +58,7 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 		all = slices.DeleteFunc(all, func(a Action) bool { return a.Kind == kindBake })
 	}
 	made := &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, version: p.version,
-		consumesOptions: m == changing || m == restoring || p.replaces(), isFirstStart: p.isFirstStart()}
+		consumesOptions: m == changing || m == restoring || p.replaces(), isFirstStart: p.isFirstStart(), stepsDone: len(p.done)}
 	made.changes = p.describeChanges(made.privilege() == apply)
 	return made
 }

@@ -68,6 +68,9 @@ func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
 	}
 	if len(f.otherConfig) > 0 {
 		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", clusterdir.List(f.otherConfig)), Do: u.reload}
+		if u.finishesRestore(f) {
+			step.Title = fmt.Sprintf("Give %s the directory's node.hcl, in place of the one for the restore.", clusterdir.List(f.otherConfig))
+		}
 		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(f.otherConfig)})
 	}
 	return rollouts, reloads

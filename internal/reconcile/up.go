@@ -40,7 +40,7 @@ type up struct {
 	done     []string // the titles of the steps
 	// mayHaveReplaced means that the same command line could erase a machine for a second time.
 	mayHaveReplaced bool
-	// confirmed is the directory as the last plan with changes has shown it. It may be nil.
+	// confirmed is the directory as the last plan that has shown its changes, or applied it, has found it. It may be nil.
 	confirmed *version
 	// replaced are the machines whose successors this run has started.
 	replaced []string
@@ -182,7 +182,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 	if len(u.done) > 0 && p.privilege() == readOnly {
 		return nil // The first plan has announced the wait and the use of the share.
 	}
-	if p.changes != "" {
+	if p.changes != "" || p.privilege() == apply {
 		u.confirmed = &p.version
 	}
 	return u.Confirm(p.shown())
@@ -228,11 +228,12 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 func (u *up) announced(ctx context.Context, p *plan, i int, do func(context.Context) error) error {
 	began := time.Now()
 	title := p.actions[i].Title
-	label := fmt.Sprintf("[%d/%d]", i+1, len(p.actions))
+	number := p.stepsDone + i + 1
+	label := fmt.Sprintf("[%d/%d]", number, p.stepsDone+len(p.actions))
 	u.Progress.Begin(label, title)
 	u.Say(label + " " + title)
 	if err := do(ctx); err != nil {
-		return u.explain(ctx, i+1, err)
+		return u.explain(ctx, number, err)
 	}
 	u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
 	u.done = append(u.done, title)

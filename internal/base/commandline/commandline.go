@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/agext/levenshtein"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -57,40 +55,6 @@ func flagMistake(c *cobra.Command, err error) error {
 		})
 	}
 	return mistake(c, err, similar)
-}
-
-// unknownCommand suggests the commands below c whose name Resembles the word, or that list it in SuggestFor.
-func unknownCommand(c *cobra.Command, word string) error {
-	var similar []string
-	for level := c.Commands(); len(level) > 0 && len(similar) == 0; {
-		var below []*cobra.Command
-		for _, candidate := range level {
-			if !candidate.IsAvailableCommand() {
-				continue
-			}
-			if Resembles(word, candidate.Name()) || slices.Contains(candidate.SuggestFor, strings.ToLower(word)) {
-				similar = append(similar, `"`+candidate.CommandPath()+`"`)
-			}
-			below = append(below, candidate.Commands()...)
-		}
-		isExact := func(path string) bool { return strings.HasSuffix(path, " "+word+`"`) }
-		if slices.ContainsFunc(similar, isExact) { // only its parent was left out
-			similar = slices.DeleteFunc(similar, func(path string) bool { return !isExact(path) })
-		}
-		level = below
-	}
-	return mistake(c, fmt.Errorf("unknown command %q for %q", word, c.CommandPath()), similar)
-}
-
-// Resembles reports whether a word is the start of a name, or the name with a slip of the fingers. A short word may
-// differ by one letter only, because two changes turn it into almost any other.
-func Resembles(word, name string) bool {
-	word = strings.ToLower(word)
-	slips := 1
-	if len(word) > 4 {
-		slips = 2
-	}
-	return len(word) > 1 && strings.HasPrefix(name, word) || levenshtein.Distance(word, name, nil) <= slips
 }
 
 func mistake(c *cobra.Command, err error, similar []string) error {

@@ -16,6 +16,8 @@ type Plan struct {
 	Text     string // complete, printable lines that precede the steps, such as a table
 	Steps    []string
 	Warnings []string
+	// StepsDone counts the steps of the command's earlier plans, after which this one goes on counting.
+	StepsDone int
 
 	// Document is the preview in the format JSON. If it is nil, the preview contains the steps and the warnings.
 	Document any
@@ -42,11 +44,14 @@ func (p *Plan) Warn(format string, args ...any) {
 func (p Plan) String() string {
 	var b strings.Builder
 	b.WriteString(p.Text)
+	if len(p.Steps) > 0 && p.StepsDone > 0 {
+		b.WriteString("The next steps could only be planned now.\n")
+	}
 	if len(p.Steps) > 0 {
 		b.WriteString("Plan:\n")
 	}
 	for i, step := range p.Steps {
-		fmt.Fprintf(&b, "  %d. %s\n", i+1, page.Printable(step))
+		fmt.Fprintf(&b, "  %d. %s\n", p.StepsDone+i+1, page.Printable(step))
 	}
 	for _, warning := range p.Warnings {
 		fmt.Fprintln(&b, "Warning:", page.Printable(warning))

@@ -39,7 +39,7 @@ var port = regexp.MustCompile(`:\d+`)
 func Kind(reason string) string { return port.ReplaceAllString(reason, "") }
 
 // Display keeps a status line below the other output of a terminal. Anything else is a log, which gets whole lines.
-// A Display is safe for concurrent use. Begin, Show and Wait do nothing on a nil Display.
+// A Display is safe for concurrent use. Begin, Show, Wait and Detail do nothing on a nil Display.
 type Display struct {
 	// Names names the nodes in the states. It may be nil.
 	Names *alias.Table
@@ -126,6 +126,9 @@ func (d *Display) Wait(reasons ...string) {
 	}
 	d.Show(states...)
 }
+
+// Detail is [Display.Show] for one state that a log needs only if it lasts.
+func (d *Display) Detail(detail string) { d.Show(State{Detail: detail}) }
 
 // Pause leaves the terminal to a question.
 func (d *Display) Pause() (resume func()) {

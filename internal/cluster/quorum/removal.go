@@ -32,6 +32,8 @@ type lock struct {
 	Holder string `json:"holder"`
 	By     string `json:"by,omitempty"`
 	Does   string `json:"does,omitempty"`
+	// Boot is the holder's boot, if its own node has taken the lock.
+	Boot string `json:"boot,omitempty"`
 	// Drain is a random id while the holder has to fail its health check.
 	Drain string `json:"drain,omitempty"`
 }
@@ -42,6 +44,7 @@ type Removal struct {
 	Member   string // id of the member that leaves
 	By       string // who acts for it; empty: its own node
 	Does     string // "restarting", for a member that will return; empty: it leaves
+	Boot     string // the id of the member's boot; empty: unknown
 	Tolerate bool   // as in [State.SafeToRemove]
 	Keep     int    // as in [State.SafeToDestroy]
 	// Inspect is called under the lock, and asks the member's node what its disk holds; nil: the disk is not destroyed.
@@ -220,8 +223,7 @@ func (r *Removal) take(ctx context.Context) error {
 		return nil
 	}
 	r.drain = drain{}
-	r.key.API, r.key.Name, r.key.Path, r.key.Pace = r.API, "the lock", LockPath, r.Pace
-	if err := r.key.Read(ctx); err != nil {
+	if err := r.read(ctx); err != nil {
 		return err
 	}
 	if err := r.checkFree(ctx); err != nil {
@@ -230,10 +232,34 @@ func (r *Removal) take(ctx context.Context) error {
 	return r.renew(ctx)
 }
 
+func (r *Removal) read(ctx context.Context) error {
+	r.key.API = r.API
+	r.key.Name = "the lock"
+	r.key.Path = LockPath
+	r.key.Pace = r.Pace
+	return r.key.Read(ctx)
+}
+
+// ReleaseEarlierBoot frees the lock if the member has taken it for a pause, and has rebooted since. Its node calls it
+// when the server is back.
+func (r *Removal) ReleaseEarlierBoot(ctx context.Context) error {
+	if err := r.read(ctx); err != nil {
+		return err
+	}
+	held := r.key.Value
+	isOwnPause := held.Holder == r.Member && held.By == "" && held.Does != ""
+	hasRebooted := r.Boot != "" && held.Boot != r.Boot
+	if !isOwnPause || !hasRebooted {
+		return nil
+	}
+	return r.key.Write(ctx, lock{})
+}
+
 // checkFree lists the members after the lock was read, because its holder may have joined since an earlier look.
 func (r *Removal) checkFree(ctx context.Context) error {
 	held := r.key.Value
 	held.Drain = "" // Each attempt has another.
+	held.Boot = r.Boot
 	if held.Holder == "" || held == r.own() || r.key.HasExpired(r.Expiry) {
 		return nil
 	}
@@ -247,13 +273,13 @@ func (r *Removal) checkFree(ctx context.Context) error {
 		return nil
 	case held.By != "":
 		return LockedError(held.Holder + " is being removed by " + held.By)
-	case held.Does != "": // A node that has rebooted cannot release the lock, which may thus be months old.
-		return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, r.Expiry))
+	case held.Does != "": // A server that had to be unsealed has not released the lock, which may thus be months old.
+		return LockedError(fmt.Sprintf("making sure that %s has finished %s, which then takes up to %s", held.Holder, held.Does, r.Expiry))
 	}
 	return LockedError(held.Holder + " is leaving")
 }
 
-func (r *Removal) own() lock { return lock{r.Member, r.By, r.Does, r.drain.id} }
+func (r *Removal) own() lock { return lock{r.Member, r.By, r.Does, r.Boot, r.drain.id} }
 
 func (r *Removal) renew(ctx context.Context) error {
 	if r.Unlocked {

@@ -144,7 +144,7 @@ func TestLockOfAFinishedUpgradeIsNotTakenForARunningOne(t *testing.T) {
 
 		later := departure(c, "c")
 		err := later.Run(t.Context(), nothing)
-		if err == nil || !strings.Contains(err.Error(), "b is upgrading, or has finished and left the lock, which is then free within 20s") {
+		if err == nil || !strings.Contains(err.Error(), "making sure that b has finished upgrading, which then takes up to 20s") {
 			t.Errorf("the first attempt gives %v", err)
 		}
 		time.Sleep(DefaultExpiry)
@@ -180,5 +180,33 @@ func TestDepartureNeedsTheLock(t *testing.T) {
 		if err := departure(c, "b").Run(t.Context(), nothing); !NoAccess(err) {
 			t.Errorf("status %d: %v", status, err)
 		}
+	}
+}
+
+func TestOnlyTheRebootedHolderReleasesTheLockOfItsPause(t *testing.T) {
+	for name, c := range map[string]struct {
+		does, member, boot string
+		isFree             bool
+	}{
+		"the holder after its reboot":        {"upgrading", "b", "second", true},
+		"the holder in the same boot":        {"upgrading", "b", "first", false},
+		"a holder that cannot read its boot": {"upgrading", "b", "", false},
+		"another member":                     {"upgrading", "a", "second", false},
+		"a holder that leaves":               {"", "b", "second", false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := quorumtest.New(three...)
+			pause := departure(cluster, "b")
+			pause.Does = c.does
+			pause.Boot = "first"
+			returned := departure(cluster, c.member)
+			returned.Boot = c.boot
+			if err := errors.Join(pause.Run(t.Context(), nothing), returned.ReleaseEarlierBoot(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			if err := departure(cluster, "c").Run(t.Context(), nothing); (err == nil) != c.isFree {
+				t.Errorf("after %s: got %v", name, err)
+			}
+		})
 	}
 }

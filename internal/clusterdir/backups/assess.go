@@ -96,7 +96,7 @@ func (a *assessor) checkSchedule() {
 		a.Tasks = known.tasks(a.run.Dir)
 	}
 	if known.rehearsed.Failed {
-		a.lacks(RehearsalGap, "the last rehearsal has failed")
+		a.lacks(RehearsalGap, "the last restore test has failed")
 		a.due = overdue{backup: canRehearse, copy: canRehearse, rehearsal: canRehearse}
 	}
 
@@ -178,7 +178,7 @@ func (a *assessor) checkUnsealing(proofs *shares.State) {
 		a.lacks(SealGap, "the seal's key or the recovery keys have changed since the backup")
 		a.askForBackup("The newest backup may require an earlier key of the seal, or earlier recovery keys.")
 	case !hasPassedRehearsal: // A server that is unsealed does not need the key.
-		a.lacks(SealGap, "no recent rehearsal shows that the seal "+seal+" decrypts the backups")
+		a.lacks(SealGap, "no recent restore test shows that the seal "+seal+" decrypts the backups")
 	}
 }
 

@@ -56,7 +56,7 @@ func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server find
 		add("Copy the newest backup to "+r.Dir.Path(CopiesDir)+".", copyStep)
 	}
 	if due.rehearsal {
-		add("Rehearse its restore in a temporary server on this computer.", server.rehearse)
+		add("Test its restore in a temporary server on this computer.", server.rehearse)
 	}
 	return steps, nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/rehearse"
@@ -44,7 +45,7 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	}
 	o := rehearse.Options{
 		Archive: copyPath(r.Dir, newest), MayStaySealed: true, Directory: r.Dir.Path(scratchDir),
-		Timeout: max(r.Options.Timeout, restore.DefaultPatience), Print: r.Say, Now: time.Now, SealPlugins: bake.SealPlugins(r),
+		Timeout: max(r.Options.Timeout, restore.DefaultPatience), Print: r.Progress.Detail, Now: time.Now, SealPlugins: bake.SealPlugins(r),
 	}
 	o.Identities, err = credentials.ReadIdentities(r, clusterdir.BackupKey)
 	if err != nil {
@@ -60,10 +61,13 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	if err := errors.Join(os.RemoveAll(o.Directory), os.MkdirAll(o.Directory, 0o700)); err != nil {
 		return err
 	}
-	_, err = Rehearse(ctx, r, v, o)
+	result, err := Rehearse(ctx, r, v, o)
+	if err == nil {
+		r.Say(describeSuccess(r.Dir, result))
+	}
 	if errors.Is(err, rehearse.ErrNoSeal) {
 		return &clusterdir.Pending{Tasks: []clusterdir.Task{{
-			Text: "Only a rehearsal with the seal shows that the backups can be decrypted. An admin must run one with the server's seal stanza, " +
+			Text: "Only a restore test with the seal shows that the backups can be decrypted. An admin must run one with the server's seal stanza, " +
 				"on a computer that can use the key: see imagebuild help restore-test",
 			Commands: []string{r.Dir.Command("snapshot rehearse", "--config", "seal.hcl")},
 		}}}
@@ -71,21 +75,33 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	if errors.Is(err, rehearse.ErrNoPlugin) {
 		reason, _ := hints.Split(err.Error())
 		return &clusterdir.Pending{Tasks: []clusterdir.Task{{
-			Text:     "An admin must run a rehearsal with the seal's stanza and its plugin (see imagebuild help restore-test): " + reason,
+			Text:     "An admin must run a restore test with the seal's stanza and its plugin (see imagebuild help restore-test): " + reason,
 			Commands: []string{r.Dir.Command("snapshot rehearse", "--config", "seal.hcl")},
 		}}}
 	}
 	if !errors.Is(err, errInconclusive) {
 		return err
 	}
-	repeat := clusterdir.Task{Text: "An earlier rehearsal has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
-		"An admin must rehearse with enough shares: see imagebuild help restore-test"}
+	repeat := clusterdir.Task{Text: "An earlier restore test has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
+		"An admin must test with enough shares: see imagebuild help restore-test"}
 	return &clusterdir.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Provider.Cluster()), repeat)}
 }
 
+func describeSuccess(dir clusterdir.Directory, result snapshot.Rehearsal) string {
+	if result.Sealed == "" {
+		return "The temporary server has restored the backup, and decrypted it."
+	}
+	return "The temporary server has restored the backup. To decrypt it too, enough key holders run this together: " + fullTestCommand(dir)
+}
+
+// fullTestCommand is the restore test with the shares of several holders.
+func fullTestCommand(dir clusterdir.Directory) string {
+	return dir.Command("snapshot rehearse", "--share-dir", dir.Path(shares.Dir), "--share-identity", "KEY1", "--share-identity", "KEY2")
+}
+
 // errInconclusive keeps a rehearsal that has decrypted nothing from taking the place of one that has failed with the keys.
-var errInconclusive = hints.With(errors.New("an earlier rehearsal has failed, and this one has stayed sealed, so its result is not saved"),
-	"rehearse with enough shares: see imagebuild help restore-test")
+var errInconclusive = hints.With(errors.New("an earlier restore test has failed, and this one has stayed sealed, so its result is not saved"),
+	"test with enough shares: see imagebuild help restore-test")
 
 // Rehearse is [rehearse.Run] with the user's shares, the cluster's seal and the size of its disks, where the options lack
 // them. It saves the result, and reports it to the nodes. The view may be empty.
@@ -158,12 +174,12 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 			r.Say("You have no key share on this computer, so none is compared with the data.")
 			return nil, nil
 		}
-		shares, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
+		found, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
 		if err != nil {
 			reason, _ := hints.Split(err.Error())
 			warn(r, hints.With(errors.New(reason), "a current key holder can test the restore: see imagebuild help restore-test"))
 		}
-		return shares, nil
+		return found, nil
 	}
 }
 

@@ -37,7 +37,7 @@ func localSeal(ctx context.Context, r *clusterdir.Run, m snapshot.Manifest, dire
 	file := hclfile.Decode("node.hcl", content, node.Schema(node.ImageOf(m.Server, nil)), &config)
 	seal := node.ChooseSeal(config.Seals, file.Blocks("seal"))
 	if seal.Type != m.Content.Seal {
-		return "", nil, errors.Join(fmt.Errorf("the rehearsal has found no valid seal %q in node.hcl", m.Content.Seal), file.Err())
+		return "", nil, errors.Join(fmt.Errorf("the restore test has found no valid seal %q in node.hcl", m.Content.Seal), file.Err())
 	}
 	if provider, inCloud := r.Provider.(stores.CloudProvider); inCloud {
 		delete(seal.Options, stores.MachineIdentity)
@@ -46,7 +46,7 @@ func localSeal(ctx context.Context, r *clusterdir.Run, m snapshot.Manifest, dire
 		variables, err = addCredentials(r, seal, directory)
 	}
 	if err != nil {
-		return "", nil, fmt.Errorf("the rehearsal cannot use the seal: %w", err)
+		return "", nil, fmt.Errorf("the restore test cannot use the seal: %w", err)
 	}
 	rendered, err := clusterdir.RenderHCL(sealStanza, seal)
 	return string(rendered), variables, err

@@ -175,16 +175,16 @@ func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 	}
 	switch {
 	case state.rehearsed.FailedWithKeys() && !state.hasAutoSeal: // up has only one share.
-		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin must repeat it with enough shares, "+
+		ask("The last restore test has FAILED, so the backups may be unusable. An admin must repeat it with enough shares, "+
 			"and name the private key of each holder.",
 			dir.Command("snapshot rehearse", "--share-dir", dir.Path(shares.Dir), "--share-identity", "KEY-FILE"))
 	case state.rehearsed.FailedWithKeys():
-		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin must repeat it "+
+		ask("The last restore test has FAILED, so the backups may be unusable. An admin must repeat it "+
 			"with the seal's key: see imagebuild help restore-test", up)
 	case state.rehearsed.Failed:
-		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin should repeat it.", up)
+		ask("The last restore test has FAILED, so the backups may be unusable. An admin should repeat it.", up)
 	case state.needsRehearsal():
-		ask(fmt.Sprintf("No restore was rehearsed in the last %s. An admin should do that, on Linux.", inWords(maxUnrehearsed)), up)
+		ask(fmt.Sprintf("No restore was tested in the last %s. An admin should do that, on Linux.", inWords(maxUnrehearsed)), up)
 	}
 	return tasks
 }

@@ -39,8 +39,8 @@ func (a *Access) contextFile() (string, error) {
 	return filepath.Abs(path)
 }
 
-// ownPath returns the path of one of this person's files for this cluster, and makes its folder.
-func (a *Access) ownPath(name string) (string, error) {
+// OwnPath returns the path of one of this person's files for this cluster, and makes its folder.
+func (a *Access) OwnPath(name string) (string, error) {
 	contexts, err := a.contextFile()
 	if err != nil {
 		return "", err
@@ -70,7 +70,7 @@ func isInside(dir fs.FileInfo, path string) bool {
 }
 
 func (a *Access) saveOwn(name string, content []byte) (path string, err error) {
-	path, err = a.ownPath(name)
+	path, err = a.OwnPath(name)
 	if err != nil {
 		return "", err
 	}
@@ -119,7 +119,7 @@ func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Locatio
 func (a *Access) refreshCertificate() (path string, err error) {
 	generation := keys.Generation(a.dir)
 	if time.Since(a.saved) < refreshAfter && generation == a.generation {
-		return a.ownPath(operatorFile)
+		return a.OwnPath(operatorFile)
 	}
 	if a.grant.Role == operator.Admin {
 		ca, err := pki.OpenOperators(a.folder())

@@ -26,7 +26,7 @@ func (a *Access) chooseProxy(c *nodeclient.Context, location clusterdir.Location
 	if err != nil {
 		return nil // A committed mistake must not stop a key holder, who keeps the last proxy. up reports it.
 	}
-	path, err := a.ownPath(takenProxyFile)
+	path, err := a.OwnPath(takenProxyFile)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (a *Access) labEntrance(location clusterdir.Location, n clusterdir.Node) (s
 		_, err := a.saveOwn(entranceFile, []byte(entrance))
 		return entrance, err
 	}
-	path, err := a.ownPath(entranceFile)
+	path, err := a.OwnPath(entranceFile)
 	if err != nil {
 		return "", err
 	}

@@ -68,7 +68,7 @@ func (a *Access) Shell(ctx context.Context, v clusterdir.View) (s Shell, err err
 
 // Link returns a folder for PATH in which a program has a name.
 func (a *Access) Link(name, program string) (folder string, err error) {
-	link, err := a.ownPath(filepath.Join("bin", name))
+	link, err := a.OwnPath(filepath.Join("bin", name))
 	if err != nil {
 		return "", err
 	}

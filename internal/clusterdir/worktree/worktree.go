@@ -29,6 +29,16 @@ func Tasks(ctx context.Context, dir clusterdir.Directory) []clusterdir.Task {
 	return tasks
 }
 
+// IsCommitted reports whether the directory is kept in git, and has no change that could be committed.
+func IsCommitted(ctx context.Context, dir clusterdir.Directory) bool {
+	t := tree{dir}
+	if kept, _ := t.isKeptInGit(ctx); !kept { // Tasks reports the error.
+		return false
+	}
+	files, err := t.uncommitted(ctx)
+	return err == nil && len(files) == 0
+}
+
 func (t tree) tasks(ctx context.Context) ([]clusterdir.Task, error) {
 	if kept, err := t.isKeptInGit(ctx); !kept {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 const (
 	journalTimeout = 10 * time.Second // for all units of a node
 	journalLines   = 200
-	maxErrorLines  = 6
+	maxErrorLines  = 10
 )
 
 // readUnitErrors completes the units that fail. A healthy node gets no request.
@@ -46,12 +46,18 @@ func (n *Node) readUnitErrors(ctx context.Context, units []operator.UnitStatus) 
 
 var (
 	// fatalLine begins the message with which hostcheck, the server or Go's runtime exits.
-	fatalLine = regexp.MustCompile(`^(hostcheck: |[Ee]rror\b|panic: |fatal error: )`)
+	fatalLine = regexp.MustCompile(`^(hostcheck: |(?i:error|failed)\b|panic: |fatal error: )`)
 	// logLine begins a record of a log, or a stack trace.
 	logLine = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT|time=|\{|goroutine )`)
+	// routineLine is a record of the server that is no error. The server writes those of its start after its fatal error.
+	routineLine = regexp.MustCompile(`^\S+ \[(TRACE|DEBUG|INFO|WARN)\]|^\{"@level":"(trace|debug|info|warn)"`)
+	// startedLine shows that the server has overcome all earlier errors.
+	startedLine = regexp.MustCompile(`^==> \w+ server started`)
+	// timestamp would make the same error a new one on each node and at each attempt.
+	timestamp = regexp.MustCompile(`^(time=)?\d{4}-\d\d-\d\dT\S+ +|,"@timestamp":"[^"]*"`)
 )
 
-// lastError finds the message with which a unit has last exited, or else its last line.
+// lastError finds the message with which a unit has last exited, or else its last line that is not routine.
 type lastError struct {
 	lines   []string
 	isFatal bool
@@ -60,19 +66,47 @@ type lastError struct {
 
 func (l *lastError) add(e diagnose.Entry) {
 	line := strings.TrimSpace(e.Message)
+	isSameWriter := e.PID == l.writer
 	switch {
 	case line == "":
+	case startedLine.MatchString(line):
+		*l = lastError{}
+	case routineLine.MatchString(line):
+		l.writer = 0
 	case fatalLine.MatchString(line):
 		*l = lastError{lines: []string{line}, isFatal: true, writer: e.PID}
 	case !l.isFatal:
-		l.lines = []string{line}
-	case e.PID == l.writer && !logLine.MatchString(line) && len(l.lines) < maxErrorLines:
+		l.lines = []string{timestamp.ReplaceAllString(line, "")}
+	case isSameWriter && !logLine.MatchString(line) && len(l.lines) < maxErrorLines:
 		l.lines = append(l.lines, line)
 	default:
 		l.writer = 0
 	}
 }
 
+// String joins the lines of a paragraph that the server has wrapped, and separates all others.
 func (l *lastError) String() string {
-	return page.Printable(fmt.Sprintf("%.2000s", strings.Join(l.lines, "; ")))
+	var b strings.Builder
+	for i, line := range l.lines {
+		switch {
+		case i == 0:
+		case isWrapped(l.lines[i-1], line):
+			b.WriteString(" ")
+		default:
+			b.WriteString("; ")
+		}
+		b.WriteString(line)
+	}
+	return page.Printable(fmt.Sprintf("%.2000s", b.String()))
+}
+
+// The server wraps its messages at wrapColumn, and so up to a long word before it.
+const (
+	wrapColumn = 78
+	longWord   = 16
+)
+
+func isWrapped(line, next string) bool {
+	isFull := len(line) <= wrapColumn && len(line) > wrapColumn-longWord
+	return isFull && !strings.HasPrefix(next, "hint:")
 }

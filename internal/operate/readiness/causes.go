@@ -115,11 +115,15 @@ func fullDisks(n *operator.NodeStatus) (causes []Cause) {
 	return causes
 }
 
+// IsServerUnit reports whether a unit runs Vault or OpenBao.
+func IsServerUnit(name string) bool {
+	return slices.ContainsFunc(server.Products, func(p server.Product) bool { return p.Unit == name })
+}
+
 // failingUnits leaves out the jobs that have failed once, such as a backup, because they fail whenever the cluster is down.
 func failingUnits(n *operator.NodeStatus) (causes []Cause) {
 	for _, u := range n.Units {
-		isServer := slices.ContainsFunc(server.Products, func(p server.Product) bool { return p.Unit == u.Name })
-		hasGivenUp := u.State == "failed" && (isServer || u.Name == operator.BootstrapUnit)
+		hasGivenUp := u.State == "failed" && (IsServerUnit(u.Name) || u.Name == operator.BootstrapUnit)
 		isStalled := u.Stalled && n.Server.Unseal == nil
 		if u.KeepsFailing() || hasGivenUp || isStalled {
 			causes = append(causes, Cause{Kind: FailingUnit, Problem: u.Finding(), Unit: u.Name})

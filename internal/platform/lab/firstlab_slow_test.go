@@ -67,7 +67,7 @@ func TestFirstLab(t *testing.T) {
 
 	m.follows("init try ")
 	k.removeAtEnd("try")
-	m.follows("up try\n", "Rehearse", "TLS name", "3 of 3 voters serve")
+	m.follows("up try\n", "Test its restore", "TLS name", "3 of 3 voters serve")
 	m.follows("vault kv put")
 	m.follows("lab kill")
 	k.types("imagebuild lab status try", "The lab is off.")

@@ -48,7 +48,7 @@ func (k *task) changeSeal() {
 	k.edit("prod/up.state", `(?m)^ *"seal": .*\n`, "")
 	// Only the nodes reach the key service, so a task remains.
 	up := fmt.Sprintf("%s || [ $? = %d ]", upProd, waitsForPeople)
-	k.types(up+"; imagebuild snapshot take prod --yes", "Only a rehearsal with the seal")
+	k.types(up+"; imagebuild snapshot take prod --yes", "Only a restore test with the seal")
 	k.types("imagebuild lab kill prod --yes; "+up, "serves with 3 of 3 nodes") // No holder takes part.
 }
 

@@ -108,7 +108,7 @@ func (u *user) requireTexts(output string, texts []string) {
 }
 
 func (u *user) start() {
-	u.types(up, "Rehearse")
+	u.types(up, "Test its restore")
 	u.types(login + "vault secrets enable -path=secret kv-v2")
 	u.types(upToDate)
 	u.types(login + "vault kv put secret/first password=example")

@@ -53,9 +53,9 @@ func (p *driver) block(m platform.Machine) inventory.Machine {
 }
 
 func (p *driver) createStep(missing ...inventory.Machine) clusterdir.Step {
-	title := "Create the machines of %s, each with a signed seed."
+	title := "Create the machines of %s, each with its signed node.hcl."
 	if p.states[missing[0].Address] == platform.Unknown {
-		title = "Write the disk, the signed seeds and the hypervisor's commands for %s."
+		title = "Write the disk, the volumes with node.hcl and the hypervisor's commands for %s."
 	}
 	return clusterdir.Step{Title: fmt.Sprintf(title, namesOf(missing)), NeedsImage: true,
 		Check: func(ctx context.Context) error { return p.checkCreation(ctx, missing) },

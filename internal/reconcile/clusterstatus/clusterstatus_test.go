@@ -218,7 +218,7 @@ var situations = []struct {
 			n.Status.Backups.Taken.At = time.Now().Add(-3 * expiry.Day)
 			n.Status.Backups.Rehearsed.Sealed = true
 		}
-	}, Serving, 1, []string{"backup 3 days ago", "stayed sealed"}},
+	}, Serving, 1, []string{"backup 3 days ago", "restored, but not decrypted"}},
 	{"expiring CA", func(c *cluster) {
 		c.write(clusterdir.ClusterCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
 	}, Serving, 1, []string{"keys/ca.pem in 4 days", "imagebuild help change-root-ca"}},

@@ -174,14 +174,14 @@ var evidenceCases = map[string]struct {
 	"rehearsal that the seal has left sealed": {func(s *served) {
 		s.useTransit()
 		s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true })
-	}, "seal", "seal", "no recent rehearsal", "Take Copy Rehearse"},
+	}, "seal", "seal", "no recent restore test", "Take Copy Test"},
 	"seal that nobody has tried": {func(s *served) {
 		s.useTransit()
 		s.Nodes = nil
 	}, "seal", "seal", "seal transit", ""},
-	"sealed rehearsal": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true }) }, "", "", "incomplete", ""},
+	"sealed rehearsal": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true }) }, "", "", "not decrypted", ""},
 	"failed rehearsal": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Failed = true }) },
-		"rehearsal", "rehearsal", "rehearsal FAILED", "Take Copy Rehearse"},
+		"rehearsal", "rehearsal", "test FAILED", "Take Copy Test"},
 	"no image":      {func(s *served) { s.remove("backups/*.zst") }, "image", "image", "needs the image", ""},
 	"truncated key": {func(s *served) { s.write(clusterdir.SeedKey, directoryFiles()[clusterdir.SeedKey][:99]) }, "key_file", "key_file", "seed.key.age", ""},
 	"key of another directory": {func(s *served) { s.write(clusterdir.SeedKey, must.Get(keyfile.Encrypt(nil, publicKey("bob")))) },

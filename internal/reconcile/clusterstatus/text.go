@@ -35,7 +35,7 @@ func (r *Report) Summary() [][]string {
 		{"Quorum", r.Quorum.describe()},
 		{"Recoverable", r.describeRecovery()},
 		{"Last backup", r.age(r.Backup.Taken)},
-		{"Last rehearsal", r.describeRehearsal()},
+		{"Restore test", r.describeRehearsal()},
 		{"Expires next", r.nextEnding()},
 		{"Vulnerabilities", r.describeVulnerabilities()},
 		{"Directory", r.Directory.describe()},
@@ -70,7 +70,7 @@ func (r *Report) describeRehearsal() string {
 	case r.Backup.RehearsalFailed:
 		return "FAILED"
 	case r.Backup.StayedSealed:
-		return r.age(r.Backup.Rehearsed) + "; incomplete, because its server stayed sealed"
+		return r.age(r.Backup.Rehearsed) + "; restored, but not decrypted, which takes several holders: imagebuild help restore-test"
 	}
 	return r.age(r.Backup.Rehearsed)
 }

@@ -39,6 +39,16 @@ func (c Changes) Added() Changes {
 	return added
 }
 
+// Without returns the changes that others lack.
+func (c Changes) Without(others Changes) Changes {
+	rest := maps.Clone(c)
+	maps.DeleteFunc(rest, func(s setting, isAdded bool) bool {
+		otherIsAdded, isListed := others[s]
+		return isListed && otherIsAdded == isAdded
+	})
+	return rest
+}
+
 // String returns indented, printable lines, in which a new value follows the old one.
 func (c Changes) String() string {
 	signed := set{}

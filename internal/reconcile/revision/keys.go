@@ -16,7 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-const keysPlace = clusterdir.KeysDir
+const (
+	keysPlace        = clusterdir.KeysDir
+	credentialPrefix = "credential "
+)
 
 var (
 	keyPatterns = []string{"keys/*.pub", "keys/*/*.pub", "keys/*.pem", "keys/*.crt", "keys/tpm-ca/*", "keys/company-ca/*", "keys/threshold.txt"}
@@ -85,6 +88,17 @@ func isOnlyForClients(config *node.Config, name string) bool {
 	return slices.Contains(config.ClientListener.Credentials(), name) && !slices.ContainsFunc(config.Uses(), isOtherUse)
 }
 
+// WithCredentialsOf returns the settings together with the credentials among some recipients.
+func (s Settings) WithCredentialsOf(recipients Settings) Settings {
+	all := s.expand()
+	for recipient := range recipients.expand() {
+		if strings.HasPrefix(recipient.line, credentialPrefix) {
+			all[recipient] = true
+		}
+	}
+	return all.group()
+}
+
 // addCredentialCAs adds the CAs that a new machine gets from other files than the directory's own.
 func (r *reader) addCredentialCAs(place string, credentials []string, config *node.Config) {
 	own := []string{r.Dir.Path(clusterdir.ClusterCA), r.Dir.Path(clusterdir.OperatorCA)}
@@ -103,7 +117,7 @@ func (r *reader) addCredentialCAs(place string, credentials []string, config *no
 			list = r.settings
 		}
 		for _, certificate := range describeCertificates(content) {
-			list[setting{place, "credential " + name + " = " + certificate}] = true
+			list[setting{place, credentialPrefix + name + " = " + certificate}] = true
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
+	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
@@ -63,6 +65,7 @@ type Collector struct {
 	ServerAddr string
 	Exporter   *telemetry.Exporter
 	Token      func() []byte // empty while the agent has none
+	Refused    func()        // is called when the server has refused the token; may be nil
 	Keys       *KeyWatch
 	Seal       *SealChecker                   // nil: the seal is not checked
 	Hold       *SealWatch                     // may be nil
@@ -176,7 +179,11 @@ func (in *Collector) readMembers(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
 	defer cancel()
 	servers, err := client.RaftConfiguration(ctx, token)
-	if in.readAt = time.Now(); err != nil {
+	in.readAt = time.Now()
+	if vault.StatusCode(err) == http.StatusForbidden && in.Refused != nil {
+		in.Refused()
+	}
+	if err != nil {
 		return
 	}
 	for _, s := range servers {
