@@ -13,6 +13,9 @@ import (
 
 // noArguments makes positional arguments a usage error.
 func noArguments(c *cobra.Command, args []string) error {
+	if isGroup := c.HasAvailableSubCommands() && c.Annotations[onClusterKey] == ""; isGroup {
+		return cobra.NoArgs(c, args) // Its error gets the suggestions.
+	}
 	if len(args) > 0 {
 		return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q", args[0])}
 	}

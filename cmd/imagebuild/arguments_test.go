@@ -21,6 +21,7 @@ func TestTypingMistakesGetASuggestion(t *testing.T) {
 		"lab staus":              `did you mean "imagebuild lab status"?`,
 		"node report prod":       `did you mean "imagebuild fleet"?`,
 		"node restrat prod":      `did you mean "imagebuild node restart"?`,
+		"node stauts prod":       `did you mean "imagebuild node status"?`,
 		"node verify":            `did you mean "imagebuild verify" or "imagebuild snapshot verify"?`,
 		"lab upp --nodes 3":      `did you mean "imagebuild lab up"?`,
 		"metal chek ks.cfg":      `did you mean "imagebuild metal check"?`,

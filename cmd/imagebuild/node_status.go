@@ -59,7 +59,11 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 }
 
 func printNodeStatus(c *cobra.Command, outcomes []nodeclient.Outcome[operator.NodeStatus], list expiryreport.List, wholeList bool) error {
-	errs := []error{printOutcomes(c, commandline.Text, outcomes, statusHeader, statusRow)}
+	row := func(s operator.NodeStatus) []string {
+		s.NodeID = briefID(c, s.NodeID)
+		return statusRow(s)
+	}
+	errs := []error{printOutcomes(c, commandline.Text, outcomes, statusHeader, row)}
 	for _, o := range outcomes {
 		if o.Err == nil {
 			errs = append(errs, printStatusSection(c, o.Node.Label(), o.Result.Findings(list.Now)))
@@ -73,6 +77,15 @@ func printNodeStatus(c *cobra.Command, outcomes []nodeclient.Outcome[operator.No
 	}
 	errs = append(errs, printStatusSection(c, "Expiry", lines))
 	return errors.Join(errs...)
+}
+
+// briefID returns as much of a named node's UUID as --node requires, and any other id as it is.
+func briefID(c *cobra.Command, id string) string {
+	isNamed := commandline.NamesOf(c).Name(id) != id
+	if first, _, _ := strings.Cut(id, "-"); isNamed && len(first) == 8 {
+		return first
+	}
+	return id
 }
 
 // statuses asks each selected node once.

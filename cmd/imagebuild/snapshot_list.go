@@ -172,7 +172,7 @@ func archiveState(a snapshot.Listed) string {
 	case a.Rehearsal.Error != "":
 		return "its rehearsal has failed: " + a.Rehearsal.Error
 	case a.Rehearsal.Sealed != "":
-		return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly) + ", but stayed sealed"
+		return "restored in a test on " + a.Rehearsal.At.UTC().Format(time.DateOnly) + ", but not decrypted"
 	}
-	return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly)
+	return "restored in a test on " + a.Rehearsal.At.UTC().Format(time.DateOnly)
 }

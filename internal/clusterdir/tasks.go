@@ -24,7 +24,7 @@ func (n Node) NotReadyReason() string {
 		return fmt.Sprintf("the server is sealed, and has %d of %d shares", unseal.Progress, unseal.Required)
 	}
 	if n.Bootstraps() {
-		return "the bootstrap has not finished; imagebuild node logs --node " + n.Host() + " hostcheck-bootstrap shows it"
+		return "the bootstrap has not finished"
 	}
 	expected := readiness.Expectation{Address: n.Host(), Cluster: n.Status.Cluster, NeedsSignature: true, LogsIn: true,
 		MayBeSpare: n.MayBeSpare()}

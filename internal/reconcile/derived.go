@@ -2,7 +2,13 @@ package reconcile
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 )
 
@@ -21,6 +27,27 @@ func (u *up) compareDerived(f *observedState) (err error) {
 	}
 	f.machines.Blocked = errors.Join(blocked, f.machines.Blocked)
 	f.machines.Repairs = false
+	return nil
+}
+
+// checkDecryptionKeys keeps a new cluster from encrypting its backups and its disks' recovery keys to keys that nobody
+// has. It only warns about a cluster that exists, which may need this run to stay up.
+func (u *up) checkDecryptionKeys(f *observedState) error {
+	var missing []string
+	for _, name := range []string{clusterdir.BackupKey, clusterdir.RecoveryKey} {
+		if _, err := os.Stat(u.Dir.Path(name)); errors.Is(err, fs.ErrNotExist) {
+			missing = append(missing, u.Dir.Path(name))
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	err := hints.With(fmt.Errorf("the directory lacks %s, so nobody could decrypt what the nodes encrypt for it", strings.Join(missing, " and ")),
+		"get each file back from version control, or from another copy of the directory")
+	if !derived.HasStarted(f.record, f.view) && len(f.machines.PowerOn) == 0 {
+		return err
+	}
+	f.machines.Warnings = append(f.machines.Warnings, inOneLine(err))
 	return nil
 }
 

@@ -115,8 +115,9 @@ func (s *team) requirePlan(u *up, want string) {
 	f := s.observe(u)
 	f.otherConfig = s.view.Nodes
 	text := u.plan(f).shown().Text
-	if !strings.Contains(text, want) || !strings.Contains(text, "readers/carol.pub") {
-		s.Errorf("the plan lacks %q or a recipient:\n%s", want, text)
+	clusterVouches := u.lease != nil
+	if !strings.Contains(text, want) || strings.Contains(text, "readers/carol.pub") == clusterVouches {
+		s.Errorf("the plan must contain %q, and the unchanged keys only without a login:\n%s", want, text)
 	}
 }
 

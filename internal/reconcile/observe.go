@@ -121,6 +121,9 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	if err := u.compareDerived(&f); err != nil {
 		return f, err
 	}
+	if err := u.checkDecryptionKeys(&f); err != nil {
+		return f, err
+	}
 	f.signatures, err = u.dueSignatures(ctx, f.view)
 	if err != nil || f.isDown() || len(f.restore) > 0 {
 		return f, err

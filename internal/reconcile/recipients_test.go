@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -32,7 +33,8 @@ func TestPlanShowsEachKeyThatOnlyTheDirectoryVouchesFor(t *testing.T) {
 		}
 		if c.inCluster != nil {
 			history := revision.History{Current: revision.Revision{Settings: c.inCluster}, Finished: c.inCluster}
-			u.lease = leaseWith(entry{History: string(must.Get(revision.Format.Encode(history, nil)))})
+			u.lease = must.Get(newLease(t.Context(), quorumtest.New("a"), nil))
+			u.lease.key.Value.History = string(must.Get(revision.Format.Encode(history, nil)))
 		}
 		p := &planner{up: u, mode: changing, established: true}
 		p.Copy = revision.Copy{Settings: c.now, Recipients: c.now}
@@ -44,4 +46,19 @@ func TestPlanShowsEachKeyThatOnlyTheDirectoryVouchesFor(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestMissingDecryptionKeyStopsOnlyAFirstStart(t *testing.T) {
+	u := newUp(t, "alice")
+	u.write(t, clusterdir.RecoveryKey, "key")
+	requireError(t, u.checkDecryptionKeys(&observedState{}), clusterdir.BackupKey)
+
+	started := observedState{record: clusterdir.Record{ClusterID: "id"}}
+	must.NoError(t, u.checkDecryptionKeys(&started))
+	if !strings.Contains(strings.Join(started.machines.Warnings, ""), clusterdir.BackupKey) {
+		t.Errorf("the warnings are %q", started.machines.Warnings)
+	}
+
+	u.write(t, clusterdir.BackupKey, "key")
+	must.NoError(t, u.checkDecryptionKeys(&observedState{}))
 }

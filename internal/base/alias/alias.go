@@ -29,10 +29,13 @@ func (t *Table) SetName(address, name string) {
 	t.names[address] = name
 }
 
+// nodeID is the form of the ids that nodes make. A node that claims a plain word must not change that word in every message.
+var nodeID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w-]+-[0-9a-f]{8,12}$`) })
+
 // SetID notes which node runs on the machine at an address. The machine's earlier node loses the name, so that a
 // message about that node does not accuse its replacement.
 func (t *Table) SetID(address, id string) {
-	if t == nil || id == "" {
+	if t == nil || !nodeID().MatchString(id) {
 		return
 	}
 	t.mu.Lock()

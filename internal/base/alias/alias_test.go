@@ -43,8 +43,9 @@ func TestCommandsPathsAndOtherAddressesStay(t *testing.T) {
 
 func TestReplacedNodeLosesItsName(t *testing.T) {
 	names := table()
-	names.SetID("10.0.2.66:9811", "successor")
-	if got := names.Replace("successor waits for " + id); got != "prod-2 waits for "+id {
+	names.SetID("10.0.2.66:9811", "i-0123-1a2b3c4d")
+	names.SetID("[2001:db8::3]:9811", "waits")
+	if got := names.Replace("i-0123-1a2b3c4d waits for " + id); got != "prod-2 waits for "+id {
 		t.Errorf("got %q", got)
 	}
 }

@@ -18,13 +18,7 @@ func (s *Session) UseNames(table *alias.Table, machines map[string]string) {
 		}
 	}
 	for _, e := range s.entries() {
-		s.learnName(e.Address, e.NodeID)
-	}
-}
-
-func (s *Session) learnName(address, nodeID string) {
-	if nodeID != operator.NoNodeID {
-		s.names.SetID(address, nodeID)
+		s.names.SetID(e.Address, e.NodeID)
 	}
 }
 
@@ -37,7 +31,7 @@ func (s *Session) learnMemberNames(members []operator.Member) {
 		address, _ := s.context.Address(m.Host) // An invalid one matches no entry.
 		lacksID := func(e Entry) bool { return e.Address == address && e.NodeID == "" }
 		if slices.ContainsFunc(s.context.Nodes, lacksID) {
-			s.learnName(address, m.NodeID)
+			s.names.SetID(address, m.NodeID)
 		}
 	}
 }

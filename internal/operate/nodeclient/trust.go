@@ -80,7 +80,7 @@ func brief(err error) string {
 
 // learn saves the key and the id of a node that [Session.verify] has accepted.
 func (s *Session) learn(address, key, nodeID string) {
-	s.learnName(address, nodeID)
+	s.names.SetID(address, nodeID)
 	wasKnown := s.knows(key)
 	for _, e := range s.entries() {
 		switch {

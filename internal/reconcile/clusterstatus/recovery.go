@@ -39,7 +39,11 @@ func (c *collector) checkRecovery(ctx context.Context, proofs *shares.State) {
 	if hasNoNodes && c.Recovery.Backup == nil {
 		return
 	}
-	c.checkKeptImage(ctx)
+	if c.State == Silent && c.Recovery.Backup == nil {
+		c.askForLostBackup()
+	} else {
+		c.checkKeptImage(ctx)
+	}
 	if hasKeyFiles { // Nobody should be told to commit the loss of a key, or to erase a machine because of it.
 		c.checkRecoveryKeys(ctx)
 		c.checkCommitted(ctx)
@@ -73,6 +77,13 @@ func (c *collector) checkBackups(ctx context.Context, proofs *shares.State) {
 	if !c.isMoving() { // No node takes a backup while an old server is active.
 		c.Tasks = append(c.Tasks, found.Tasks...)
 	}
+}
+
+// askForLostBackup takes the place of the image's task, because up fetches nothing from a cluster that may be lost.
+func (c *collector) askForLostBackup() {
+	c.ask(fmt.Sprintf("No backup was found from here. If the machines are lost, copy the folder %s, with its backups and its image, "+
+		"from a computer that has fetched them, or get access to the object store. Then see imagebuild help restore",
+		c.run.Dir.Path(backups.CopiesDir)))
 }
 
 func (c *collector) checkKeptImage(ctx context.Context) {

@@ -99,6 +99,14 @@ func (r record) entry() Entry {
 	}
 }
 
+// isAboutAbsentCredential reports whether systemd has noted that a unit starts without an optional credential. It does
+// so for about forty of them at each renewal. hostcheck itself names a credential that node.hcl needs.
+func (r record) isAboutAbsentCredential() bool {
+	message := string(r.Message)
+	return strings.HasPrefix(message, "Couldn't read inherited credential '") &&
+		strings.HasSuffix(message, "', skipping: No such file or directory")
+}
+
 // auditFilter recognizes audit entries. The server sends them by syslog, and [withoutSyslog] already leaves those out.
 // But an administrator of the server can also add a device that writes to standard output, among the server's own log.
 type auditFilter struct {

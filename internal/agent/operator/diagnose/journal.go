@@ -152,7 +152,8 @@ func decode(r io.Reader, handle func(Entry) error) error {
 			rec = record{Time: previous.Time, Boot: previous.Boot, Identifier: "hostcheck",
 				Message: "An entry is left out here, because it is too large or damaged."}
 		}
-		if previous = rec; filter.hides(rec) {
+		previous = rec
+		if filter.hides(rec) || rec.isAboutAbsentCredential() {
 			continue
 		}
 		if err := handle(rec.entry()); err != nil {

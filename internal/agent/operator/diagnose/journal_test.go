@@ -238,3 +238,13 @@ func BenchmarkJournalOutput(b *testing.B) {
 		}
 	})
 }
+
+func TestAbsentOptionalCredentialsAreLeftOut(t *testing.T) {
+	const denied = "Couldn't read inherited credential 'strongroom.tls.key', skipping: Permission denied"
+	j := newJournal(t)
+	j.add(of("hostcheck-renew.service", "journal", "Couldn't read inherited credential 'strongroom.proxy', skipping: No such file or directory"),
+		of("hostcheck-renew.service", "journal", denied))
+	if diff := cmp.Diff([]string{denied}, j.messages(Query{Boot: "all"})); diff != "" {
+		t.Error(diff)
+	}
+}
