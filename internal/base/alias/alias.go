@@ -69,8 +69,39 @@ var word = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(literal + `((?:\[[0-9a-f:.]+\]|\w(?:[\w.-]*\w)?)(?::\d+)?)`)
 })
 
+// activeNode matches where a node says which server leads. It knows only that server's URL.
+var activeNode = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(active node is )https://(\[[0-9a-f:.]+\]|[\w.-]+):\d+`)
+})
+
+// nameOfHost returns "" unless exactly one machine has the host.
+func (t *Table) nameOfHost(host string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var found []string
+	for address, name := range t.names {
+		if strings.HasPrefix(address, host+":") {
+			found = append(found, name)
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
+}
+
 // Replace returns a message in which the nodes have their names.
 func (t *Table) Replace(message string) string {
+	if t == nil {
+		return message
+	}
+	message = activeNode().ReplaceAllStringFunc(message, func(phrase string) string {
+		parts := activeNode().FindStringSubmatch(phrase)
+		if name := t.nameOfHost(parts[2]); name != "" {
+			return parts[1] + name
+		}
+		return phrase
+	})
 	var b strings.Builder
 	copied := 0
 	for _, at := range word().FindAllStringSubmatchIndex(message, -1) {

@@ -20,6 +20,7 @@ func table() *alias.Table {
 func TestIDsAndAddressesBecomeNames(t *testing.T) {
 	for message, want := range map[string]string{
 		"10.0.2.66:9811: waiting: " + id + " is upgrading": "prod-2: waiting: prod-2 is upgrading",
+		"the active node is https://10.0.2.66:8200":        "the active node is prod-2",
 		"Reboot [2001:db8::3]:9811, then " + id + ".":      "Reboot prod-3, then prod-2.",
 		"10.0.2.66:9811: dial tcp 10.0.2.66:9811: refused": "prod-2: dial tcp 10.0.2.66:9811: refused",
 	} {
@@ -32,6 +33,7 @@ func TestIDsAndAddressesBecomeNames(t *testing.T) {
 func TestCommandsPathsAndOtherAddressesStay(t *testing.T) {
 	for _, message := range []string{
 		"https://10.0.2.66:9811/hello", "read tcp 10.0.2.1:4000->10.0.2.66:9811: reset", "110.0.2.66:9811", "10.0.2.66:8200",
+		"the active node is https://vault.example.net:8200",
 		"add 10.0.2.66 to operator.clients", "imagebuild node reset --node 10.0.2.66:9811", "imagebuild node recover --keep " + id,
 		"vault operator raft remove-peer " + id, "server_id " + id, "server_id=" + id, "backups/" + id, "prod-" + id + ".snap",
 	} {

@@ -2,6 +2,7 @@ package clusterstatus
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
