@@ -108,6 +108,6 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 	}
 	go (&nodestatus.Collector{
 		Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Seal: seal, Clock: systemClock(), Blocked: blocked, Log: log,
-		Refused: token.RenewSoon, Hold: hold, RootTokens: api.RootTokens,
+		Refused: token.RenewSoon, Unchanged: token.Unchanged, Hold: hold, RootTokens: api.RootTokens,
 	}).Run(ctx)
 }

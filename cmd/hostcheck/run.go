@@ -79,6 +79,8 @@ func runAgent(ctx context.Context) error {
 	serverAddr := own.serverAddr()
 	credentials := os.Getenv("CREDENTIALS_DIRECTORY")
 	session := agent.NewSession(credentials, node.IdentityPath, log)
+	quiet := newQuietWatch(own, credentials, session, log)
+	session.Quiet = quiet.Unchanged
 	serverAPI, member := agent.NewMember(credentials, serverAddr, session, log)
 	serverAPI.SearchInBackground()
 	serverAPI.NoticeRestores(own.server.Database())
@@ -97,6 +99,7 @@ func runAgent(ctx context.Context) error {
 	exporter.ExportSelfUnseal(func() *unsealstate.State { return unsealstate.Of("/") })
 	go watchRecoveries(ctx, log)
 	go keepTime(ctx, log)
+	go quiet.Run(ctx)
 	informOperators(ctx, exporter, own, session, serverAPI, log)
 	machines := agent.MachineFinder(ctx, node.IdentityPath, own.discover(log))
 	err = agent.Run(ctx, agent.Options{
@@ -132,7 +135,7 @@ func runAgent(ctx context.Context) error {
 		Credentials:   credentials,
 		TLS:           agent.DefaultTLS,
 		Listen:        ":" + own.agentPort,
-		Peers:         peers(),
+		Peers:         peers(quiet),
 		Operators:     filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile),
 		ReportPath:    telemetry.ReportPath,
 		Snapshots:     snapshot.ResultPath,
@@ -157,10 +160,10 @@ func runAgent(ctx context.Context) error {
 	return nil
 }
 
-func peers() telemetry.Peers {
+func peers(quiet *cluster.QuietWatch) telemetry.Peers {
 	var firewall configure.Nftables
 	return telemetry.Peers{
-		Record: leftout.Path, Clock: systemClock(),
+		Record: leftout.Path, Clock: systemClock(), Quiet: quiet,
 		IsOnlyPeer: firewall.IsOnlyPeer, IsPeer: firewall.IsPeer, IsLoadBalancer: firewall.IsLoadBalancer,
 	}
 }

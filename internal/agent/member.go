@@ -38,7 +38,7 @@ func NewMember(credentials, addr string, session *cluster.Session, log *slog.Log
 	}
 	keeper := session.TokenRenewer(addr, m.name, cas)
 	api := host.NewAPI(host.APIOptions{Address: addr, Authorities: cas, ServerName: m.name, Token: session,
-		Sparing: true, Refused: session.RenewSoon, Now: session.Now})
+		Sparing: true, Refused: session.RenewSoon, Unchanged: session.Unchanged, Now: session.Now})
 	return api, &member{api, session, keeper}
 }
 

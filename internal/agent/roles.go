@@ -27,12 +27,17 @@ const (
 func (a *Agent) watchRoles(ctx context.Context) {
 	var failure once
 	var pause time.Duration
+	var readAt time.Time // zero after a failure
 	for wait.Sleep(ctx, pause) == nil {
 		pause = a.Interval
-		if !a.Session.LogsIn() || a.Member == nil || a.Member.Unsealed(ctx) != nil {
+		if !a.Session.LogsIn() || a.Session.Unchanged(readAt) || a.Member == nil || a.Member.Unsealed(ctx) != nil {
 			continue
 		}
+		readAt = time.Now()
 		states, read, err := a.readRoles(ctx)
+		if err != nil {
+			readAt = time.Time{}
+		}
 		a.Exporter.SetRoles(telemetry.Roles{Readable: err == nil, States: states})
 		if err != nil && vault.StatusCode(err) != http.StatusForbidden {
 			pause = 3 * a.Interval // there is no token or no active node, so nothing was audited

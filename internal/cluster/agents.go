@@ -118,7 +118,15 @@ func (a *Agents) clientFor(c candidate) *http.Client {
 }
 
 func (a *Agents) ask(ctx context.Context, client *http.Client, host string) (leftout.Record, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+net.JoinHostPort(host, a.port)+leftout.Endpoint, nil)
+	content, err := a.get(ctx, client, host, leftout.Endpoint)
+	if err != nil {
+		return nil, err
+	}
+	return leftout.Decode(content)
+}
+
+func (a *Agents) get(ctx context.Context, client *http.Client, host, endpoint string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+net.JoinHostPort(host, a.port)+endpoint, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +142,7 @@ func (a *Agents) ask(ctx context.Context, client *http.Client, host string) (lef
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the agent at %s has answered with status %d", host, response.StatusCode)
 	}
-	return leftout.Decode(content)
+	return content, nil
 }
 
 // AnyListens reports whether something accepts connections at one of these Raft addresses.

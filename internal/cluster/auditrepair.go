@@ -24,6 +24,7 @@ const (
 type auditRepair struct {
 	activeTime  string
 	began, next time.Time
+	cleanAt     time.Time // when it has last found all devices in use
 	departure   *quorum.Removal
 }
 
@@ -38,10 +39,12 @@ func (j *Joiner) repairAudit(ctx context.Context, own serverState) {
 	if r.departure == nil || r.activeTime != own.activeTime {
 		*r = auditRepair{activeTime: own.activeTime, began: time.Now(), departure: j.auditDeparture(own)}
 	}
-	if time.Now().Before(r.next) {
+	if time.Now().Before(r.next) || j.Session.Unchanged(r.cleanAt) {
 		return
 	}
 	r.next = time.Now().Add(patience(time.Since(r.began), retryInterval, obstacleInterval))
+	asked := time.Now()
+	r.cleanAt = time.Time{}
 	unused, err := j.unusedAuditDevices(ctx)
 	if err != nil {
 		j.Log.WarnContext(ctx, "cannot tell whether the server uses all audit devices", "error", err)
@@ -49,6 +52,7 @@ func (j *Joiner) repairAudit(ctx context.Context, own serverState) {
 	}
 	if len(unused) == 0 {
 		r.next = time.Now().Add(assessInterval) // A restore opens the devices again within a term.
+		r.cleanAt = asked
 		return
 	}
 	j.Log.ErrorContext(ctx, "the server runs without an audit device", "devices", unused, "active_since", own.activeTime)

@@ -26,6 +26,7 @@ type binding struct {
 	machines []netip.Addr
 	since    time.Time // when either has changed
 	next     time.Time
+	boundAt  time.Time // of the last comparison, if it has succeeded
 }
 
 // BindLogins keeps the login roles of the nodes bound to the addresses of the cluster's machines, so that a node's key is
@@ -57,16 +58,21 @@ func (j *Joiner) bindIfDue(ctx context.Context, last *binding) error {
 	if term != last.term || !slices.Equal(machines, last.machines) {
 		*last = binding{term: term, machines: machines, since: time.Now()}
 	}
-	if time.Now().Before(last.next) {
+	if time.Now().Before(last.next) || j.Session.Unchanged(last.boundAt) {
 		return nil
 	}
 	// The intervals double, because a bootstrap or an admin may still be creating the roles.
 	interval := min(time.Since(last.since), bindInterval)
+	asked := time.Now()
 	hasUnlisted, err := j.bind(ctx, machines)
 	if hasUnlisted {
 		interval = min(interval, unlistedInterval)
 	}
 	last.next = time.Now().Add(interval)
+	last.boundAt = time.Time{}
+	if err == nil {
+		last.boundAt = asked
+	}
 	return err
 }
 

@@ -25,7 +25,8 @@ type assessment struct {
 	obstacles []failover.Obstacle
 	since     time.Time // when they have changed
 	next      time.Time
-	leader    string // cluster address of the active node at that time
+	cleanAt   time.Time // when it began, if it has found no obstacle
+	leader    string    // cluster address of the active node at that time
 }
 
 // fatal returns the first fatal obstacle.
@@ -44,6 +45,8 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 		return nil
 	}
 	a, unchecked := &j.assessed, failover.Kinds
+	began := time.Now()
+	a.cleanAt = time.Time{}
 	var found []failover.Obstacle
 	if j.Session.HasToken() {
 		limited, cancel := context.WithTimeout(ctx, changeTimeout)
@@ -80,6 +83,7 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 		a.next = time.Now().Add(obstacleInterval)
 	default:
 		a.next = time.Now().Add(assessInterval)
+		a.cleanAt = began
 	}
 	j.update(func(s *Status) { s.Obstacles, s.Unchecked = found, unchecked })
 	return nil
@@ -108,7 +112,8 @@ func (j *Joiner) fitToJoin(ctx context.Context, client *vault.Client) error {
 func (j *Joiner) fitToServe(ctx context.Context, own serverState) error {
 	a := &j.assessed
 	_, wasFatal := a.fatal()
-	due := !time.Now().Before(a.next) || a.leader != own.leaderCluster
+	isOutdated := !time.Now().Before(a.next) && !j.Session.Unchanged(a.cleanAt)
+	due := isOutdated || a.leader != own.leaderCluster
 	if due || wasFatal && !own.active {
 		a.leader = own.leaderCluster
 		if err := j.assess(ctx, j.server); err != nil {

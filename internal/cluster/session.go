@@ -28,12 +28,14 @@ func (e deniedLoginError) Unwrap() error { return e.error }
 type refusedAddressError struct{ error }
 
 // Session is the agent's token: a credential, or the result of a login with the node's TLS certificate. It
-// is renewed after a third of its TTL, and replaced by a new login when renewal fails. It is safe for concurrent use.
+// is renewed in time, and replaced by a new login when renewal fails. It is safe for concurrent use.
 type Session struct {
 	// Now is the clock, which may be replaced before the first use.
 	Now func() time.Time
 	// Given returns the token of a node without a login. It may be replaced before the first use too.
 	Given func() reference.Secret
+	// Quiet is [QuietWatch.Unchanged], if it is set before the first use.
+	Quiet func(asked time.Time) bool
 
 	auth        func() *node.Auth
 	certificate func() (*tls.Certificate, error)
@@ -54,6 +56,8 @@ const (
 	loginInterval = 30 * time.Second
 	// loginPace is between attempts of one login during an election.
 	loginPace = 200 * time.Millisecond
+	// renewalMargin is how long before its end the token of a login is renewed.
+	renewalMargin = 15 * time.Minute
 	// renewInterval is between failed renewals.
 	renewInterval = time.Minute
 	// longestInterval is between logins or renewals that the server has been refusing for a long time.
@@ -74,6 +78,11 @@ func NewSession(given reference.Secret, login func() *node.Auth, certificate fun
 // Possible reports whether there is a token or a login.
 func (s *Session) Possible() bool {
 	return s != nil && (s.auth() != nil || len(s.Given().Reveal()) > 0)
+}
+
+// Unchanged reports whether an answer that the server gave at a time is known to hold, so that the question need not be repeated.
+func (s *Session) Unchanged(asked time.Time) bool {
+	return s != nil && s.Quiet != nil && s.Quiet(asked)
 }
 
 // LogsIn reports whether the token comes from a login, which needs a connection with the node's certificate.
@@ -239,9 +248,17 @@ func (s *Session) setTTL(a authResponse) {
 	if ttl > 0 {
 		s.ends = now.Add(ttl)
 		if a.Auth.Renewable {
-			s.renew = now.Add(ttl / 3)
+			s.renew = now.Add(s.renewAfter(ttl))
 		}
 	}
+}
+
+// renewAfter leaves a given token more time, because only an admin can replace it once it has expired.
+func (s *Session) renewAfter(ttl time.Duration) time.Duration {
+	if s.auth() == nil {
+		return ttl / 3
+	}
+	return max(ttl/3, ttl-renewalMargin)
 }
 
 func (s *Session) renewSelf(ctx context.Context, client *vault.Client) error {

@@ -28,6 +28,7 @@ type entry struct {
 		ID            string
 		Operation     string
 		Path          string
+		MountType     string `json:"mount_type"`
 		RemoteAddress string `json:"remote_address"`
 	}
 	Response struct {

@@ -38,6 +38,7 @@ type Counters struct {
 	Uses       uint64    `json:"uses"`               // requests with a root token
 	Made       uint64    `json:"made"`               // root tokens created
 	LastUse    time.Time `json:"last_use,omitzero"`  // last use or creation, by the audit log
+	LastOther  time.Time `json:"last_other"`         // when a request that is no routine of a node was last seen, or may have been missed
 	Unreadable uint64    `json:"unreadable"`         // lines that are not JSON or too long
 	Position   *position `json:"position,omitempty"` // where the next run continues
 }
@@ -110,6 +111,7 @@ func (w *Watcher) begin() error {
 		earlier = &Counters{}
 	}
 	w.counters = *earlier
+	w.counters.LastOther = w.Now().UTC()
 	w.follow = follower{path: w.File}
 	return w.follow.open(earlier.Position)
 }
@@ -117,8 +119,10 @@ func (w *Watcher) begin() error {
 // poll reads the new lines, reports events, and writes the counters.
 func (w *Watcher) poll() error {
 	w.lines = 0
+	hasOther := false
 	err := w.follow.lines(func(line []byte) {
 		w.lines++
+		hasOther = hasOther || !isRoutine(line) // A busy server's lines are thus not parsed.
 		if line == nil {
 			w.counters.Unreadable++
 			return
@@ -131,6 +135,9 @@ func (w *Watcher) poll() error {
 			w.count(*use)
 		}
 	})
+	if hasOther || err != nil {
+		w.counters.LastOther = w.Now().UTC()
+	}
 	if w.Rotation != nil && (w.lines > 0 || w.Rotation.isPressing) {
 		if err := w.Rotation.askIfDue(w.File, w.follow.at, w.Now()); err != nil {
 			w.Log.Warn("only the timer rotates the audit log", "error", err)

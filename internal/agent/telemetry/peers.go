@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
@@ -17,13 +18,15 @@ type Peers struct {
 	Clock http.Handler
 	// IsOnlyPeer reports whether the firewall admits an address for no other reason than that it may be a member's.
 	IsOnlyPeer func(netip.Addr) bool
+	// Quiet serves [cluster.QuietEndpoint]. It may be nil.
+	Quiet http.Handler
 	// IsPeer reports whether an address may be a member's.
 	IsPeer func(netip.Addr) bool
 	// IsLoadBalancer reports whether an address is in firewall.load_balancers, and not in firewall.monitoring.
 	IsLoadBalancer func(netip.Addr) bool
 }
 
-// Serve adds the record of recoveries and the clock to the endpoints, and keeps the members away from all others. Both need no
+// Serve adds the members' pages to the endpoints, and keeps the members away from all others. Those pages need no
 // credentials, because the members have none for each other.
 func (p Peers) Serve(others http.Handler) http.Handler {
 	if p.Record == "" {
@@ -33,6 +36,9 @@ func (p Peers) Serve(others http.Handler) http.Handler {
 	mux.Handle("GET "+leftout.Endpoint, p.guard(http.HandlerFunc(p.serveRecord)))
 	if p.Clock != nil {
 		mux.Handle("GET "+timekeeper.Endpoint, p.guard(p.Clock))
+	}
+	if p.Quiet != nil {
+		mux.Handle("GET "+cluster.QuietEndpoint, p.guard(p.Quiet))
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if comesFrom(p.IsOnlyPeer, r) {

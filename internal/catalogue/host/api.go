@@ -27,6 +27,8 @@ type API struct {
 	refused func()
 	now     func() time.Time
 
+	unchanged func(asked time.Time) bool
+
 	answers answers
 	search  rootSearch
 	leases  leaseReading
@@ -48,6 +50,8 @@ type APIOptions struct {
 	Sparing bool
 	Refused func()           // called when the server has refused the token; may be nil
 	Now     func() time.Time // nil: time.Now
+	// Unchanged reports whether nothing has happened in the cluster since a time, so that an answer of then holds. It may be nil.
+	Unchanged func(asked time.Time) bool
 }
 
 // apiTimeout bounds a request.
@@ -58,6 +62,9 @@ func NewAPI(o APIOptions) *API {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.Unchanged == nil {
+		o.Unchanged = func(time.Time) bool { return false }
+	}
 	var dial func(context.Context, string, string) (net.Conn, error)
 	if o.NetworkOf != 0 {
 		dial = func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -65,7 +72,7 @@ func NewAPI(o APIOptions) *API {
 		}
 	}
 	return &API{
-		token: o.Token, sparing: o.Sparing, refused: o.Refused, now: o.Now,
+		token: o.Token, sparing: o.Sparing, refused: o.Refused, now: o.Now, unchanged: o.Unchanged,
 		client: vault.New(vault.Options{Address: o.Address, CAs: o.Authorities, ServerName: o.ServerName, Pinned: o.Pinned, Timeout: apiTimeout,
 			AnyDateOnLoopback: true, Dial: dial}),
 	}

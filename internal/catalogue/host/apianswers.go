@@ -31,7 +31,7 @@ type answers struct {
 type answer struct {
 	value any
 	err   error
-	at    time.Time // when it was received
+	at    time.Time // when it was asked for
 	since time.Time // since when the value has been the same, or the question has failed
 }
 
@@ -89,6 +89,7 @@ func spared[T any](question string, ask func(*API, context.Context) (T, error)) 
 		if last, ok := a.answers.get(question); ok && a.holds(ctx, last) {
 			return last.value.(T), last.err
 		}
+		asked := a.now()
 		value, err := ask(a, ctx)
 		if vault.StatusCode(err) == http.StatusForbidden && a.refused != nil {
 			a.refused()
@@ -96,7 +97,7 @@ func spared[T any](question string, ask func(*API, context.Context) (T, error)) 
 		if err != nil && (ctx.Err() != nil || vault.NotForwarded(err)) { // no active node has refused anything
 			a.answers.forget(question)
 		} else {
-			a.answers.set(question, value, err, a.now())
+			a.answers.set(question, value, err, asked)
 		}
 		return value, err
 	}
@@ -105,7 +106,7 @@ func spared[T any](question string, ask func(*API, context.Context) (T, error)) 
 // holds reports whether an answer can still be used.
 func (a *API) holds(ctx context.Context, r answer) bool {
 	age := a.now().Sub(r.at)
-	if age < r.lasts(false) {
+	if age < r.lasts(false) || a.cannotHaveChanged(r) {
 		return true
 	}
 	if age >= r.lasts(true) {
@@ -113,4 +114,18 @@ func (a *API) holds(ctx context.Context, r answer) bool {
 	}
 	l, err := a.leadership(ctx)
 	return err == nil && l.standby()
+}
+
+// cannotHaveChanged is false for what can change without a request: a failure, a member's recovery, a token's expiry.
+func (a *API) cannotHaveChanged(r answer) bool {
+	if r.err != nil {
+		return false
+	}
+	switch value := r.value.(type) {
+	case Autopilot:
+		return value.Healthy && len(value.Unhealthy) == 0 && a.unchanged(r.at)
+	case Tokens: // The search may be older than the answer. Its caller holds the lock.
+		return len(value.Roots) == 0 && a.unchanged(a.search.listed)
+	}
+	return a.unchanged(r.at)
 }

@@ -13,6 +13,10 @@ import (
 // add a request to the audit log only on a node that does not search.
 const leasesInterval = 2*askInterval + time.Minute
 
+// quietLeasesInterval replaces it while no client can have added a lease. This request also keeps the audit file of an idle
+// cluster from being silent for 30 minutes, which would look like a failed device.
+const quietLeasesInterval = 25 * time.Minute
+
 var errLeasesUnknown = errors.New("the server's metrics have not shown its leases yet")
 
 // leaseReading is what the server's metrics have last said about leases.
@@ -33,7 +37,7 @@ func (a *API) Leases(ctx context.Context) (leases.Sample, error) {
 		return leases.Sample{}, ErrStandby
 	}
 	a.leases.enter(l.Since, a.now())
-	if a.leases.isDue(a.now()) {
+	if a.leases.isDue(a.now(), a.unchanged) {
 		if _, err := a.tokenCounts(ctx); err != nil {
 			return leases.Sample{}, err
 		}
@@ -52,9 +56,12 @@ func (r *leaseReading) enter(term string, now time.Time) {
 	}
 }
 
-func (r *leaseReading) isDue(now time.Time) bool {
+func (r *leaseReading) isDue(now time.Time, unchanged func(time.Time) bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !r.sample.Time.IsZero() && unchanged(r.asked) {
+		return now.Sub(r.asked) >= quietLeasesInterval
+	}
 	return now.Sub(r.asked) >= leasesInterval
 }
 

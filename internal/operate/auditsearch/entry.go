@@ -80,7 +80,8 @@ var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.Allo
 func (e *entry) parse(line []byte) bool {
 	*e = entry{}
 	err := json.Unmarshal(line, e, lenient)
-	return err == nil && !e.Time.IsZero() && (e.Type == "request" || e.isResponse() || e.isTorn())
+	isWhole := !e.Time.IsZero() && (e.Type == "request" || e.isResponse())
+	return err == nil && (isWhole || e.isTorn())
 }
 
 func (e *entry) isResponse() bool { return e.Type == "response" }

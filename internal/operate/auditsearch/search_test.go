@@ -307,7 +307,7 @@ func TestPiecesOfAFormerKeyNeedThatKey(t *testing.T) {
 
 func TestLinesThatCannotBeSearchedAreReported(t *testing.T) {
 	tr := newTrail(t)
-	tr.seal("one", pair("a", noon)+`{"time":"2027-01-31T12:00:00Z","type":"torn","text":"{\"auth"}`+"\n"+
+	tr.seal("one", pair("a", noon)+`{"type":"torn","text":"{\"auth"}`+"\n"+
 		`<json:object name="request"></json:object>`+"\n"+`{"auth":{"disp`+"\n"+pair("b", second(1))+
 		strings.Repeat(" ", maxLine+2*blockSize)+"\n"+pair("c", second(2)))
 	tr.Paths = []string{"a", "c"}

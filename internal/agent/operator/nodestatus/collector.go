@@ -70,6 +70,7 @@ type Collector struct {
 	Seal       *SealChecker                   // nil: the seal is not checked
 	Hold       *SealWatch                     // may be nil
 	RootTokens func(context.Context) []string // may be nil
+	Unchanged  func(asked time.Time) bool     // whether the server's answer of then holds; may be nil
 	Clock      timekeeper.Clock
 	Blocked    func(context.Context) ([]node.BlockedConnection, error)
 	Log        *slog.Logger
@@ -93,7 +94,7 @@ func (in *Collector) Run(ctx context.Context) {
 		var conn net.Conn
 		if conn, err = socket.Accept(); err == nil {
 			in.answer(ctx, conn)
-		} else if _, off := os.Stat(filepath.Join(in.Root, node.OperatorDirectory, node.OperatorSettingsFile)); off == nil {
+		} else if _, off := os.Stat(filepath.Join(in.Root, node.OperatorDirectory, node.OperatorSettingsFile)); off == nil && !in.knowsMembers() {
 			in.readMembers(ctx, membersInterval)
 		}
 	}
@@ -163,6 +164,10 @@ func (in *Collector) readBlocked(ctx context.Context) []node.BlockedConnection {
 		in.Log.WarnContext(ctx, "cannot describe all blocked connections", "error", err)
 	}
 	return blocked
+}
+
+func (in *Collector) knowsMembers() bool {
+	return in.members != nil && in.Unchanged != nil && in.Unchanged(in.readAt)
 }
 
 // readMembers asks the server unless it was asked within the given time. It leaves nil if there is no answer.
