@@ -98,7 +98,7 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 	}
 	e.ExportRecovery(func() map[string]time.Time { return nodestatus.RecoveryEvidence("/", keys.Required()) })
 	go keys.Run(ctx)
-	seal := &nodestatus.SealChecker{Root: "/", ServerAddr: addr, Token: token.Reveal, Log: log}
+	seal := &nodestatus.SealChecker{Root: "/", ServerAddr: addr, Token: token.Reveal, Unchanged: token.Unchanged, Log: log}
 	e.ExportSeal(func() *sealhealth.State { return sealhealth.Last("/") })
 	go seal.Run(ctx)
 	hold := nodestatus.NewSealWatch("/", addr, own.server.Database(), log)

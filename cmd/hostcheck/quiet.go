@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
 
 // newQuietWatch returns what keeps the agent from repeating its questions to the server of an idle cluster.
@@ -25,5 +27,11 @@ func newQuietWatch(own baked, credentials string, session *cluster.Session, log 
 		joiner := cluster.New(o)
 		return joiner, joiner.Agents(ctx, own.agentPort, configure.Nftables{}.IsPeer), nil
 	}
-	return &cluster.QuietWatch{LastRequest: activity.LastRequest, Connect: connect}
+	lastRequest := func(activeSince time.Time) time.Time {
+		if sealhealth.Last("/").Fails() { // The standbys then check the seal themselves.
+			return time.Now()
+		}
+		return activity.LastRequest(activeSince)
+	}
+	return &cluster.QuietWatch{LastRequest: lastRequest, Connect: connect}
 }

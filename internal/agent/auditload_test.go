@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,6 +43,8 @@ type auditedCluster struct {
 	read     int64              // bytes of it that are counted
 	mu       sync.Mutex
 	ahead    time.Duration // of the agents' clock
+
+	quietSince atomic.Pointer[time.Time] // nil: the cluster is busy
 }
 
 type auditedAgent struct {
@@ -109,6 +112,10 @@ func (c *auditedCluster) startAgent(s *servertest.Server, id node.Identity, cred
 	log := slog.New(slog.DiscardHandler)
 	session := cluster.NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
 	session.Now = c.now
+	session.Quiet = func(asked time.Time) bool {
+		since := c.quietSince.Load()
+		return since != nil && asked.After(*since)
+	}
 	api, member := NewMember(credentials, s.URL, session, log)
 	api.SearchInBackground()
 	o := JoinOptions(id, servertest.Product(), s.URL, credentials, session, log)

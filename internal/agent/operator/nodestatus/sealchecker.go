@@ -24,7 +24,10 @@ type SealChecker struct {
 	Root       string // "/" on a node
 	ServerAddr string
 	Token      func() []byte // empty while the agent has none
-	Log        *slog.Logger
+	// Unchanged reports whether the cluster has been quiet since a time, which it is not while the active node's check fails.
+	// It may be nil.
+	Unchanged func(asked time.Time) bool
+	Log       *slog.Logger
 
 	checking  sync.Mutex
 	checkedAt time.Time
@@ -35,10 +38,26 @@ func (w *SealChecker) Run(ctx context.Context) {
 	for range wait.Every(failingSealInterval).Attempts(ctx) {
 		if sealhealth.Last(w.Root).Fails() {
 			w.look(ctx, sealFreshFor)
-		} else {
+		} else if !w.reliesOnActive(ctx) {
 			w.look(ctx, workingSealInterval)
 		}
 	}
+}
+
+// reliesOnActive is true for a standby of a quiet cluster. Its check would only be forwarded, and repeat the active node's.
+func (w *SealChecker) reliesOnActive(ctx context.Context) bool {
+	w.checking.Lock()
+	checkedAt := w.checkedAt
+	w.checking.Unlock()
+	if w.Unchanged == nil || !w.Unchanged(checkedAt) {
+		return false
+	}
+	server, err := LocalServer(w.Root, w.ServerAddr)
+	if err != nil {
+		return false
+	}
+	leader, err := server.Leader(ctx)
+	return err == nil && !leader.IsSelf
 }
 
 // refresh begins a check, and returns a function that waits for it.
