@@ -22,7 +22,7 @@ import (
 )
 
 // auditHeap makes the garbage collector keep the whole program within 128 MiB.
-const auditHeap = 72 << 20
+const auditHeap = 64 << 20
 
 type auditFlags struct {
 	nodeTarget

@@ -11,7 +11,7 @@ const (
 	// responseTime is how long a request waits for its response. The servers end most requests after 90 seconds.
 	responseTime = 10 * time.Minute
 	// maxHeld bounds the memory of the entries that wait for their turn, and that of the overtaken requests.
-	maxHeld = 12 << 20
+	maxHeld = 8 << 20
 )
 
 // queue is a list of entries by time, which knows their memory.
