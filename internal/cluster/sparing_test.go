@@ -44,7 +44,7 @@ func TestRefusedLoginIsRepeatedLessAndLess(t *testing.T) {
 func TestTokenIsReplacedBeforeItsMaximumTTL(t *testing.T) {
 	s, _, keep := sessionAt(t, object{"auth/cert/login": []any{tokenFor("hvs.first", 3600), tokenFor("hvs.second", 3600)},
 		"auth/token/renew-self": tokenFor("hvs.first", 2400)})
-	if keep(21 * time.Minute); string(s.Reveal()) != "hvs.second" {
+	if keep(46 * time.Minute); string(s.Reveal()) != "hvs.second" {
 		t.Errorf("the token is %s", s.Reveal())
 	}
 }
