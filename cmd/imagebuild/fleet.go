@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
@@ -62,8 +63,12 @@ The exit status is 0 whatever the state of the nodes is.`,
 			if skipped := found.NotReports(); skipped != "" {
 				c.PrintErrln("imagebuild: " + skipped)
 			}
+			if found.Audit != nil && len(found.Audit.Gaps) > 0 {
+				c.PrintErrln("warning: the report is incomplete. " + page.Printable(strings.Join(found.Audit.Gaps, " ")))
+			}
 			if f.cluster != "" {
-				if found.Filter(f.cluster); len(found.Nodes) == 0 {
+				found.Filter(f.cluster)
+				if len(found.Nodes) == 0 {
 					return fmt.Errorf("no node reports the cluster %q", f.cluster)
 				}
 			}

@@ -134,6 +134,16 @@ func TestResultsOfTheCatalogue(t *testing.T) {
 	}
 }
 
+func TestControlWithTwoTitlesIsCountedOnce(t *testing.T) {
+	passing := observed("a", control.Observation{Outcome: control.Pass})
+	pending := observed("a", control.Observation{Outcome: control.Pending})
+	pending.Control.Title = "As an earlier release has worded it"
+	item := report.Assess([]control.GuideItem{{ID: "B1"}}, []report.Subject{{Report: reportOf(passing)}, {Report: reportOf(pending)}}, assessed)[0]
+	if got, want := item.Summary(), "0 of 1 check passed. 1 could not be run."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestEveryFormatStatesTheResults(t *testing.T) {
 	d := member(t, "vm", "1.21.1")
 	for format, want := range map[report.Format]string{

@@ -37,13 +37,21 @@ type htmlReport struct {
 
 func (p *htmlReport) banner() {
 	d := p.d
+	failed := WithResult(p.items, Failed)
+	tone := d.Verdict
+	if tone == check.Pass && len(failed) > 0 {
+		tone = check.Unknown // Green would hide them.
+	}
 	p.Put(`<header>
 <p class="eyebrow">Strongroom host report</p>
 <h1>%s</h1>
 <div class="verdict %s">
 <strong><span aria-hidden="true">%s</span> %s</strong>
 <p>%s</p>
-`, d.title(), d.Verdict, page.Symbol(d.Verdict), headline(d), sentence(d))
+`, d.title(), tone, page.Symbol(d.Verdict), headline(d), sentence(d))
+	if len(failed) > 0 {
+		p.Put("<p>Failed items of the hardening guide: %s.</p>\n", strings.Join(failed, ", "))
+	}
 	if warning := d.warning(); warning != "" {
 		p.Put("<p><b>%s</b></p>\n", warning)
 	}

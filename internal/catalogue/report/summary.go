@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,11 +36,14 @@ func (i Item) Summary() string {
 	return strings.Join(parts, ". ") + "."
 }
 
-// titles returns the titles of the checks that have one of the states on some node.
+// titles returns a title for each check that has one of the states on some node. Two images may word it differently.
 func (i Item) titles(states ...State) []string {
 	var titles []string
+	seen := map[string]bool{}
 	for _, c := range i.Checks {
-		if c.Title != "" && slices.Contains(states, c.State) && !slices.Contains(titles, c.Title) {
+		key := cmp.Or(c.Control, c.Title)
+		if key != "" && slices.Contains(states, c.State) && !seen[key] {
+			seen[key] = true
 			titles = append(titles, c.Title)
 		}
 	}

@@ -50,7 +50,7 @@ func audit(cluster Cluster, answers []answer, guide control.Guide, now time.Time
 func (a answer) doubt(now time.Time) string {
 	switch {
 	case a.report == nil:
-		return "the node has sent no report"
+		return "the agent has sent no report"
 	case a.Foreign:
 		return "the server belongs to another cluster"
 	}

@@ -42,7 +42,7 @@ func TestAuditClaimsOnlyWhatTheNodesProve(t *testing.T) {
 		"healthy": {func([]answer) {}, 3, report.Verified, "<strong>1 of 36 items verified, 0 failed"},
 		"missing": {func([]answer) {}, 2, report.PartlyVerified, "should have 3 nodes, and has only 2"},
 		"unreachable": {func(a []answer) { a[1] = answer{Agent: Agent{Name: "prod-2"}, problem: "refused"} },
-			3, report.PartlyVerified, "On prod-2, the node has sent no report."},
+			3, report.PartlyVerified, "On prod-2, the agent has sent no report."},
 		"stale": {func(a []answer) { a[0].report.Started = noon.Add(-time.Hour) },
 			3, report.PartlyVerified, "On prod-1, the latest report is not current"},
 		"another clock": {func(a []answer) {
