@@ -12,8 +12,8 @@ parameters:
     default: "-1"
     pattern: "-1|[1-9][0-9]{0,2}|1000"
     description: >
-      The highest number of rotated audit log files that are kept, up to 1000. -1: as many as the audit partition holds.
-      With any value, the oldest are deleted when the partition runs short of room.
+      The highest number of rotated audit log files that are kept, up to 1000. -1: ten on a node that seals its entries,
+      and otherwise as many as the audit partition holds. A node that seals deletes no file before it is sealed.
   - name: journal_size
     type: string
     default: ""
@@ -39,9 +39,9 @@ controls:
     guide: [B11]
     rationale: >
       A full partition makes the file audit device fail. Files are rotated by size and not compressed: renaming
-      and deleting need no free space, so a full partition recovers, whereas compression would keep failing on it.
-      The journal, which also contains every entry, is compressed. ${server.name} reopens its file on SIGHUP;
-      until then it writes to the rotated one, so that no entry is lost.
+      and deleting need no free space, so a full partition recovers. logrotate deletes nothing, because only hostcheck
+      knows which files are sealed. ${server.name} reopens its file on SIGHUP; until then it writes to the rotated one,
+      so that no entry is lost.
     fix: read the journal of strongroom-rotate.service
     resources:
       - file:
@@ -52,7 +52,7 @@ controls:
           content: |
             ${server.audit}/audit.log {
                 size ${audit_rotate_size}
-                rotate ${audit_rotate_keep}
+                rotate -1
                 missingok
                 nocreate
                 nocompress
@@ -65,6 +65,11 @@ controls:
       - unit_state: {name: strongroom-rotate.path, state: active, wanted_by: paths.target}
       - unit_property:
           unit: hostcheck-audit.service
+          name: rotation
+          section: Service
+          properties: {Environment: "AUDIT_ROTATE_KEEP=${audit_rotate_keep}"}
+      - unit_property:
+          unit: strongroom-rotate.service
           name: rotation
           section: Service
           properties: {Environment: "AUDIT_ROTATE_KEEP=${audit_rotate_keep}"}

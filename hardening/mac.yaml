@@ -95,6 +95,8 @@ controls:
               owner ${server.data}/** rwk,
               owner ${server.audit}/ r,
               owner ${server.audit}/** rwk,
+              # The sealed entries, and the key that signs them.
+              audit deny ${server.audit}/outbox/{,**} rwkl,
               # Private to the unit. Snapshots are unpacked below the data directory, where TMPDIR points.
               owner /tmp/ r,
               owner /tmp/** rwk,
@@ -263,7 +265,7 @@ controls:
       - apparmor_profile:
           name: hostcheck-audit
           source: |
-            # hostcheck audit-watch, which reads the audit log and nothing else of the server's. Its unit asks for this profile by name.
+            # hostcheck audit-watch, which seals the audit log and reads nothing else of the server's. Its unit asks for this profile by name.
             profile hostcheck-audit flags=(attach_disconnected) {
               network unix stream,
               network unix dgram,
@@ -273,8 +275,14 @@ controls:
               ptrace (readby) peer=hostcheck,
 
               /usr/bin/hostcheck mr,
-              ${server.audit}/ r,
-              ${server.audit}/audit.log{,.[0-9]*} r,
+              # An exclusive lock on the directory counts as a write, and so does deleting a rotated file.
+              ${server.audit}/ rwk,
+              ${server.audit}/audit.log r,
+              ${server.audit}/audit.log.[0-9]* rw,
+              ${server.audit}/outbox/{,**} rw,
+              /run/hostcheck/audit-trail.json r,
+              /run/hostcheck/outbox rw,
+              /usr/lib/strongroom/logrotate.conf r,
               /run/hostcheck-audit/ r,
               /run/hostcheck-audit/** rw,
               /etc/localtime r,

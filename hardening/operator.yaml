@@ -101,6 +101,7 @@ controls:
               /run/hostcheck/{binding,credentials}.json r,
               /run/hostcheck/workers/status rw,
               /run/hostcheck/agent rw,
+              /run/hostcheck-audit/outbox.json r,
               /run/hostcheck-unseal/state.json r,
               /run/systemd/private rw,
               /run/hostcheck/{configure-error,node.json,report.json,tls/tls.crt} r,

@@ -28,6 +28,7 @@ controls:
             - hostcheck-attest.service
             - hostcheck-attest.socket
             - hostcheck-audit.service
+            - hostcheck-audit.socket
             - hostcheck-bootstrap.service
             - hostcheck-clock.service
             - hostcheck-clock.socket
@@ -72,6 +73,9 @@ controls:
             - hostcheck-snapshot.timer
             - hostcheck-time.service
             - hostcheck-unseal@.service
+            - hostcheck-upload-last.service
+            - hostcheck-upload.path
+            - hostcheck-upload.service
             - strongroom-apparmor@.service
             - strongroom-data.service
             - strongroom-directories.service

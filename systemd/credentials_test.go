@@ -16,6 +16,8 @@ func TestUnitsLoadTheCredentials(t *testing.T) {
 	for unit, names := range map[string][]string{
 		"hostcheck-configure.service":         slices.Concat(node.CredentialNames, node.BootstrapCredentialNames, node.SnapshotCredentialNames, []string{node.CredentialToken}),
 		"hostcheck-operator-archive@.service": node.SnapshotCredentialNames,
+		"hostcheck-upload.service":            node.SnapshotCredentialNames,
+		"hostcheck-upload-last.service":       node.SnapshotCredentialNames,
 		"hostcheck-renew.service":             node.CredentialNames,
 		"hostcheck-bootstrap.service":         slices.Concat(tls, node.BootstrapCredentialNames, node.SnapshotCredentialNames),
 		"hostcheck-snapshot.service":          slices.Concat(tls, node.SnapshotCredentialNames)} {

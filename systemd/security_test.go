@@ -169,7 +169,10 @@ var exposures = []remaining{
 		"User=/DynamicUser=": "reads files of hostcheck configure that only root can read; it has no capabilities",
 		"IPAddressDeny=":     "connects to the local server and to the stores in node.hcl; nftables restricts the destinations",
 	}), "CapabilityBoundingSet=~CAP_NET_ADMIN", "RestrictAddressFamilies=~AF_NETLINK")},
-	{"hostcheck-audit.service", "off", hostcheckBar, 0.2, map[string]string{
+	{"hostcheck-upload.service", "off", hostcheckBar, 2.1, ofUpload},
+	{"hostcheck-upload-last.service", "off", hostcheckBar, 2.1, ofUpload},
+	{"hostcheck-audit.service", "off", hostcheckBar, 0.3, map[string]string{
+		"ProtectHostname=":                 "sees the node's name, which is set after its start; it has no capability to change it",
 		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
 		"DeviceAllow=":                     everyService["DeviceAllow="],
 		"ProcSubset=":                      everyService["ProcSubset="],
@@ -527,3 +530,8 @@ func (r root) exposure(t *testing.T, unit string) (float64, map[string]string) {
 	}
 	return overall, points
 }
+
+var ofUpload = without(with(everyService, ofHostcheck, map[string]string{
+	"User=/DynamicUser=": "reads files of hostcheck configure that only root can read; it has no capabilities",
+	"IPAddressDeny=":     "connects to the stores in node.hcl; nftables restricts the destinations",
+}), "CapabilityBoundingSet=~CAP_NET_ADMIN", "RestrictAddressFamilies=~AF_NETLINK")

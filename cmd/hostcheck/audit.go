@@ -1,25 +1,34 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/activation"
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 )
 
 func auditCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "audit-watch FILE",
-		Short: "Report the use of root tokens from the audit log (hostcheck-audit.service)",
+		Short: "Seal the audit log, and report the use of root tokens (hostcheck-audit.service)",
 		Long: `audit-watch follows the audit log and writes a journal entry when a root token is used or created. It runs as the
-server's user, because the agent may not read the audit log; the agent exports its counters as metrics.`,
+server's user, because the agent may not read the audit log; the agent exports its counters as metrics.
+
+With a socket from systemd, it also seals the entries into the outbox, and serves the encrypted pieces there.`,
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -32,11 +41,15 @@ server's user, because the agent may not read the audit log; the agent exports i
 					log.Error("cannot write the use of a root token to the journal", "path", use.Path, "error", err)
 				}
 			}}
-			// The control audit-log-rotated sets the variable.
-			if keep, err := strconv.Atoi(os.Getenv("AUDIT_ROTATE_KEEP")); err == nil && (keep > 0 || keep == logs.KeepAll) {
+			if keep, isSet := rotatedFilesToKeep(); isSet {
 				w.Rotation = &logs.Rotation{Request: logs.RotationPath, Keep: keep}
 			}
-			if err := w.Run(cmd.Context()); err != nil {
+			tasks, ctx := errgroup.WithContext(cmd.Context())
+			if err := startOutbox(ctx, tasks, log); err != nil {
+				return &exit{exitFail, err}
+			}
+			tasks.Go(func() error { return w.Run(ctx) })
+			if err := tasks.Wait(); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
@@ -44,29 +57,88 @@ server's user, because the agent may not read the audit log; the agent exports i
 	}
 }
 
+// rotatedFilesToKeep reads the variable that the control audit-log-rotated sets.
+func rotatedFilesToKeep() (keep int, isSet bool) {
+	keep, err := strconv.Atoi(os.Getenv("AUDIT_ROTATE_KEEP"))
+	return keep, err == nil && (keep > 0 || keep == logs.KeepAll)
+}
+
+func readRetention(rule string) (logs.Retention, error) {
+	retention, err := logs.ReadRetention(rule)
+	if keep, isSet := rotatedFilesToKeep(); isSet {
+		retention.Keep = keep
+	}
+	return retention, err
+}
+
+// startOutbox does nothing on a host of an earlier release, whose unit has no socket and cannot write the audit partition.
+func startOutbox(ctx context.Context, tasks *errgroup.Group, log *slog.Logger) error {
+	listeners, err := activation.Listeners()
+	if err != nil || len(listeners) == 0 {
+		return err
+	}
+	retention, err := readRetention(logs.RulePath)
+	if err != nil {
+		return err
+	}
+	o := &outbox.Outbox{Retention: retention, Root: "/", Log: log, Now: time.Now}
+	tasks.Go(func() error { return o.Serve(ctx, listeners[0]) })
+	tasks.Go(func() error {
+		o.Run(ctx)
+		return nil
+	})
+	return nil
+}
+
 func auditRoomCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "audit-room LOGROTATE-CONFIG",
+		Use:   "audit-room LOGROTATE-CONFIG [COMMAND...]",
 		Short: "Keep the audit files from filling their partition (strongroom-rotate.service)",
-		Long: `audit-room deletes the oldest rotated audit files from a partition that is short of room. It runs as the server's
-user, before logrotate.`,
-		Args:   cobra.ExactArgs(1),
+		Long: `audit-room deletes the oldest rotated audit files from a partition that is short of room, unless the outbox seals
+and deletes them. Then it runs COMMAND, which is logrotate, while the outbox leaves the files alone. It runs as the
+server's user.`,
+		Args:   cobra.MinimumNArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			retention, err := logs.ReadRetention(args[0])
+			retention, err := readRetention(args[0])
 			if err != nil {
 				return &exit{exitFail, err}
 			}
-			deleted, err := retention.MakeRoom()
-			for _, name := range deleted {
-				fmt.Fprintf(cmd.OutOrStdout(), "Deleted %s to make room for new audit entries.\n", name)
-			}
+			unlock, err := retention.Lock()
 			if err != nil {
+				return &exit{exitFail, err}
+			}
+			defer unlock()
+			if err := errors.Join(makeRoom(cmd, retention), rotate(cmd, args[1:])); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
 		},
 	}
+}
+
+func makeRoom(cmd *cobra.Command, retention logs.Retention) error {
+	if outbox.Manages(filepath.Dir(retention.File)) {
+		return retention.CheckSize()
+	}
+	deleted, err := retention.MakeRoom()
+	for _, name := range deleted {
+		fmt.Fprintf(cmd.OutOrStdout(), "Deleted %s to make room for new audit entries.\n", name)
+	}
+	return err
+}
+
+func rotate(cmd *cobra.Command, words []string) error {
+	if len(words) == 0 {
+		return nil
+	}
+	logrotate := exec.CommandContext(cmd.Context(), words[0], words[1:]...)
+	logrotate.Stdout = cmd.OutOrStdout()
+	logrotate.Stderr = cmd.ErrOrStderr()
+	if err := logrotate.Run(); err != nil {
+		return fmt.Errorf("cannot rotate the audit log: %s: %w", words[0], err)
+	}
+	return nil
 }
 
 func journalSizeCommand() *cobra.Command {

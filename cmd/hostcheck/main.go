@@ -98,7 +98,7 @@ Exit codes:
 	commandline.Group(cmd, "Commands that systemd runs",
 		configureCommand(), runCommand(), operatorCommand(), bootstrapCommand(), recoveryCommand())
 	// These serve one unit each, and are hidden from the help.
-	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), auditRoomCommand(), journalSizeCommand(), dataDiskCommand(), installCommand())
+	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), auditRoomCommand(), auditUploadCommand(), journalSizeCommand(), dataDiskCommand(), installCommand())
 	cmd.AddCommand(secretsKeyCommand(), seedCommand(), seedMoveCommand(), slotCommand())
 	cmd.AddCommand(diagnoseCommands()...)
 	cmd.AddCommand(statusWorkerCommand(), outboundCommand(), setTimeCommand())

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/agent/watch"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
@@ -45,6 +46,9 @@ const ownUnit = "hostcheck.service"
 
 // rotateUnit rotates the audit log.
 const rotateUnit = "strongroom-rotate.service"
+
+// uploadUnit uploads the audit log.
+const uploadUnit = "hostcheck-upload.service"
 
 func runCommand() *cobra.Command {
 	return &cobra.Command{
@@ -91,8 +95,8 @@ func runAgent(ctx context.Context) error {
 		go hashAhead(options.Digests, own.server.Binary)
 	}
 	// The agent changes its own status line, and a client that polls starts a worker for each request.
-	// The rotation runs every minute. The periodic verification still covers all of these units.
-	ignored := append(watch.Ignored{ownUnit, rotateUnit}, operator.ReadingUnits()...)
+	// The rotation and the upload run every few minutes. The periodic verification still covers all of these units.
+	ignored := append(watch.Ignored{ownUnit, rotateUnit, uploadUnit}, operator.ReadingUnits()...)
 	units := &agent.Systemd{}
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
 	exporter.ExportShares(keyshares.Kept("/").List)
@@ -142,6 +146,7 @@ func runAgent(ctx context.Context) error {
 		Refused:       outbound.Refused,
 		Reveal:        (&configure.Hidden{Root: "/", Firewall: configure.Nftables{}, Machines: machines}).Follow,
 		RootTokens:    logs.CountersPath,
+		Outbox:        &outbox.Client{Root: "/"},
 		ShipsLogs:     own.shipsLogs,
 		ServerAddr:    serverAddr,
 		Interval:      agent.DefaultInterval,

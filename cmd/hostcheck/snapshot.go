@@ -96,7 +96,14 @@ func takeSnapshot(ctx context.Context, now bool) error {
 	if err := (backupapi.Memory{Root: "/"}).NoteRun(result); err != nil {
 		log.Warn("cannot note the backup for the node's status", "error", err)
 	}
-	return errors.Join(err, snapshot.WriteResult(snapshot.ResultPath, result))
+	err = errors.Join(err, snapshot.WriteResult(snapshot.ResultPath, result))
+	// An operator who has asked for a backup does not wait for this.
+	if result.Active && !now {
+		if err := expireAudit(ctx, id, log); err != nil {
+			log.Warn("cannot delete the expired pieces of the audit log", "error", err)
+		}
+	}
+	return err
 }
 
 // answerSnapshotCheck tells a reload whether the credentials for backups work.

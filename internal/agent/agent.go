@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/boottime"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/agent/watch"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -79,6 +80,7 @@ type Options struct {
 	Root         string // of the files with end dates, "/" on a node; empty: there is no list of what expires
 	Interval     time.Duration
 	Peers        telemetry.Peers // zero: the port does nothing for the other members
+	Outbox       *outbox.Client  // of the audit log; nil: none
 	// Refused reads the firewall's counter of refused outbound packets; nil: not exported.
 	Refused func() (packets uint64, known bool)
 	// Reveal opens or closes the firewall for hide_uninitialised, and reports whether it did; nil: nothing is hidden.
@@ -114,6 +116,7 @@ type Agent struct {
 	identityError  once      // reading the node's identity
 	auditError     once      // reading the audit log's file system
 	shippingError  once      // reading the backlog of log shipping
+	outboxError    once      // reading the status of the outbox
 	rootTokenError once      // reading the counters of root tokens
 	newServer      once      // the server's version
 	joiner         *cluster.Joiner

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"github.com/strongroom/strongroom/internal/agent/logs"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 )
 
@@ -10,6 +11,20 @@ func (a *Agent) exportLogs() {
 	a.exportAudit()
 	a.exportRootTokens()
 	a.exportShipping()
+	a.exportOutbox()
+}
+
+func (a *Agent) exportOutbox() {
+	if a.Outbox == nil {
+		return
+	}
+	status, err := outbox.ReadStatus(a.Outbox.Root)
+	a.Exporter.SetOutbox(status)
+	if err == nil {
+		a.outboxError.changed("")
+	} else if a.outboxError.changed(err.Error()) {
+		a.Log.Error("cannot read the status of the audit log's outbox", "error", err)
+	}
 }
 
 // exportShipping exports the backlog of log shipping, in images that have it.

@@ -1,7 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
@@ -47,15 +49,44 @@ func (a *Agent) watchCloud(ctx context.Context, id node.Identity) {
 			lifecycle.Watch(ctx, lifecycle.Options{
 				Cloud: cloud, Leave: j.Leave, HasJoined: j.Origin().HasJoined, Log: a.Log, Report: a.reportRetirement,
 				Retire: func(ctx context.Context, waiting func(error)) error {
-					return j.RetireForTermination(ctx, cluster.Retirement{
+					err := j.RetireForTermination(ctx, cluster.Retirement{
 						Waiting: waiting,
 						Done:    func(did string) { a.Log.InfoContext(ctx, "retire", "done", did) },
 					})
+					// After these, the cloud terminates the machine.
+					if err == nil || errors.Is(err, lifecycle.ErrDelayUseless) {
+						return cmp.Or(a.saveAuditTrail(ctx, err == nil), err)
+					}
+					return err
 				},
 			})
 		})
 		return
 	}
+}
+
+// flushTimeout bounds one attempt to save the audit trail, so that the reason of a wait is reported.
+const flushTimeout = time.Minute
+
+// saveAuditTrail returns nil when the object stores have this node's audit entries, or if there is no such store. It
+// stops a retired server first, which would otherwise go on writing entries.
+func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
+	if a.Outbox == nil {
+		return nil
+	}
+	settings, err := node.ReadAuditTrail(a.Outbox.Root)
+	if err != nil || len(settings.Stores) == 0 || !a.Outbox.IsInstalled() {
+		return err
+	}
+	if isRetired {
+		if err := a.stopRemovedServer(ctx); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	_, err = a.Outbox.Flush(ctx)
+	return err
 }
 
 // reportRetirement exports and logs the state of the node's removal. The goroutine of lifecycle.Watch calls it.

@@ -46,8 +46,8 @@ var CredentialNames = []string{
 }
 
 // SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. Only
-// hostcheck-bootstrap.service, for the first snapshot, and hostcheck-operator-archive@.service also use them. The agent
-// listens on the network, so it can neither read nor delete snapshots.
+// hostcheck-bootstrap.service, for the first snapshot, the units that upload the audit log, and
+// hostcheck-operator-archive@.service also use them. The agent listens on the network, so it can neither read nor delete snapshots.
 var SnapshotCredentialNames = []string{
 	CredentialSnapshotToken, "strongroom.snapshot.access", "strongroom.snapshot.secret", "strongroom.snapshot.session",
 }

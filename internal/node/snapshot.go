@@ -32,10 +32,17 @@ type Snapshot struct {
 	// unlimited.
 	KeepLeast int `json:"keep_least" hcl:"keep_least,optional" min:"1" max:"10000" default:"7"`
 	KeepMost  int `json:"keep_most" hcl:"keep_most,optional" min:"1" max:"10000"`
+	// KeepAuditFor is how long the pieces of the audit log are kept.
+	KeepAuditFor time.Duration `json:"keep_audit_for" hcl:"keep_audit_for,optional" min:"1d" max:"3650d" default:"365d"`
 	// Role is for the login if node.hcl has an auth block. Otherwise Token is used.
 	Role  string         `json:"role" hcl:"role,optional" format:"name" default:"strongroom-snapshot"`
 	Token Reference      `json:"token" hcl:"token,optional" format:"snapshot secret" default:"credential:strongroom.snapshot.token"`
 	Sinks []SnapshotSink `json:"sinks,omitempty" hcl:"sink,block" min:"1" kinds:"snapshot sink"`
+}
+
+// ObjectStores returns the sinks that outlive the node.
+func (s Snapshot) ObjectStores() []SnapshotSink {
+	return slices.DeleteFunc(slices.Clone(s.Sinks), func(sink SnapshotSink) bool { return sink.Type == "file" })
 }
 
 // SnapshotSink is a destination of archives.

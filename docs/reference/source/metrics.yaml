@@ -75,6 +75,16 @@ logs:
   hostcheck_audit_filesystem_size_bytes:
   hostcheck_audit_filesystem_avail_bytes:
   hostcheck_audit_file_written_timestamp_seconds:
+  hostcheck_audit_outbox_timestamp_seconds:
+  hostcheck_audit_sealing:
+  hostcheck_audit_stores:
+  hostcheck_audit_only_here_timestamp_seconds:
+  hostcheck_audit_seal_failed:
+  hostcheck_audit_upload_failed:
+  hostcheck_audit_upload_waiting_pieces:
+  hostcheck_audit_lost_pieces_total:
+  hostcheck_audit_lost_bytes_total:
+  hostcheck_audit_lost_timestamp_seconds:
   hostcheck_audit_watched_timestamp_seconds:
   hostcheck_audit_unreadable_lines_total:
   hostcheck_root_token_uses_total:

@@ -317,6 +317,7 @@ node snapshot:
   recipients: Public age keys. Each can decrypt alone.
   every: The interval between backups.
   keep_for: The age at which backups are deleted.
+  keep_audit_for: How long the pieces of the [audit log](../operate/logs.md#retention) are kept.
   keep_least: This many verified backups are always kept.
   keep_most: The maximum number, unlimited by default.
   role: The login role, with an `auth` block.

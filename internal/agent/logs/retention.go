@@ -2,6 +2,7 @@ package logs
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,7 +10,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/strongroom/strongroom/internal/base/filelock"
 )
+
+// RulePath is a node's configuration of logrotate.
+const RulePath = "/usr/lib/strongroom/logrotate.conf"
 
 // KeepAll is the number of rotated files with which only the partition sets a limit. logrotate spells it like this.
 const KeepAll = -1
@@ -24,6 +34,9 @@ func expectedFiles(keep int) uint64 {
 	}
 	return uint64(keep)
 }
+
+// ExpectedFiles returns the number of rotated files for which the partition must have room.
+func (r Retention) ExpectedFiles() uint64 { return expectedFiles(r.Keep) }
 
 // Retention is how much of the audit log a node is configured to keep.
 type Retention struct {
@@ -52,71 +65,112 @@ func ReadRetention(path string) (Retention, error) {
 	return Retention{File: match[1], Size: size * unit, Keep: keep}, nil
 }
 
-// MakeRoom deletes the oldest rotated files whose room is needed, and returns their names. logrotate cannot do that,
-// because it only counts files.
+// Lock keeps others from renaming or deleting the audit files until unlock is called.
+func (r Retention) Lock() (unlock func(), err error) {
+	directory, err := os.Open(filepath.Dir(r.File))
+	if err != nil {
+		return nil, err
+	}
+	for {
+		err = unix.Flock(int(directory.Fd()), unix.LOCK_EX)
+		if !errors.Is(err, unix.EINTR) {
+			break
+		}
+	}
+	if err != nil {
+		directory.Close()
+		return nil, fmt.Errorf("cannot lock %s: %w", directory.Name(), err)
+	}
+	return func() { filelock.Release(directory) }, nil
+}
+
+// Share returns how much of a file system of that size the audit log may take.
+func (r Retention) Share(size uint64) uint64 {
+	if sharesFileSystem(filepath.Dir(r.File)) {
+		return size / 5 // as much as an image gives to the audit partition
+	}
+	return size
+}
+
+// CheckSize returns an error if the partition is full before the file is rotated.
+func (r Retention) CheckSize() error {
+	partition, err := ReadAudit(filepath.Dir(r.File))
+	if err == nil && r.Size >= partition.Size {
+		return fmt.Errorf("%s is never rotated, because its partition holds only %d MiB: lower audit_rotate_size", r.File, partition.Size>>20)
+	}
+	return err
+}
+
+// MakeRoom deletes the rotated files beyond Keep and the oldest whose room is needed, and returns their names. It is for
+// a node that seals no entries.
 func (r Retention) MakeRoom() (deleted []string, err error) {
 	partition, err := ReadAudit(filepath.Dir(r.File))
 	if err != nil {
 		return nil, err
 	}
-	if r.Size >= partition.Size {
-		return nil, fmt.Errorf("%s is never rotated, because its partition holds only %d MiB: lower audit_rotate_size", r.File, partition.Size>>20)
+	if err := r.CheckSize(); err != nil {
+		return nil, err
 	}
-	allowed := partition.Size
-	if sharesFileSystem(filepath.Dir(r.File)) {
-		allowed /= 5 // as much as an image gives to the audit partition
-	}
-	files, err := r.newestFirst()
+	allowed := r.Share(partition.Size)
+	files, err := r.NewestFirst()
 	if err != nil {
 		return nil, err
 	}
 	// Without a current file, the server still writes to a rotated one.
-	if len(files) == 0 || files[0].name != r.File {
+	if len(files) == 0 || files[0].IsRotated() {
 		return nil, nil
 	}
 	var total uint64
 	for _, f := range files {
-		total += f.size
+		total += uint64(f.Size)
 	}
-	for _, oldest := range slices.Backward(files[1:]) {
-		isSurplus := total-oldest.size >= r.Size*expectedFiles(r.Keep)
-		needsRoom := partition.isShortOfRoom() || total > allowed
+	for newer, oldest := range slices.Backward(files[1:]) {
+		size := uint64(oldest.Size)
+		exceedsNumber := r.Keep != KeepAll && newer >= r.Keep
+		isSurplus := total-size >= r.Size*r.ExpectedFiles()
+		needsRoom := partition.IsShortOfRoom() || total > allowed
 		// Otherwise another program has taken the room.
-		fillsPartition := partition.isNearlyFull() && total > partition.Size/2
-		mustGo := isSurplus && needsRoom || fillsPartition
+		fillsPartition := partition.IsNearlyFull() && total > partition.Size/2
+		mustGo := exceedsNumber || isSurplus && needsRoom || fillsPartition
 		if !mustGo {
 			break
 		}
-		if err := os.Remove(oldest.name); err != nil {
+		if err := os.Remove(oldest.Name); err != nil {
 			return deleted, err
 		}
-		deleted = append(deleted, oldest.name)
-		total -= oldest.size
-		partition.Available += oldest.size
+		deleted = append(deleted, oldest.Name)
+		total -= size
+		partition.Available += size
 	}
 	return deleted, nil
 }
 
-// isShortOfRoom reports whether the reserve for a late rotation is in use. It is a sixth, and a quarter of a small partition.
-func (a Audit) isShortOfRoom() bool { return a.Available < max(a.Size/6, min(a.Size/4, 1<<30)) }
+// IsShortOfRoom reports whether the reserve for a late rotation is in use. It is a sixth, and a quarter of a small partition.
+func (a Audit) IsShortOfRoom() bool { return a.Available < max(a.Size/6, min(a.Size/4, 1<<30)) }
 
-// isNearlyFull has the limit of the status and of the alert StrongroomAuditPartitionFull.
-func (a Audit) isNearlyFull() bool { return a.Available < a.Size/10 }
+// IsNearlyFull has the limit of the status and of the alert StrongroomAuditPartitionFull.
+func (a Audit) IsNearlyFull() bool { return a.Available < a.Size/10 }
 
-type logFile struct {
-	name   string
-	number uint64 // 0: the current file
-	size   uint64
+// File is the audit log or one of its rotated files.
+type File struct {
+	Name     string
+	Inode    uint64
+	Size     int64
+	Modified time.Time
+	number   uint64 // 0: the current file
 }
 
-// newestFirst lists the audit log and its rotated files.
-func (r Retention) newestFirst() ([]logFile, error) {
+// IsRotated reports whether a rotation has renamed the file.
+func (f File) IsRotated() bool { return f.number > 0 }
+
+// NewestFirst lists the audit log and its rotated files.
+func (r Retention) NewestFirst() ([]File, error) {
 	directory := filepath.Dir(r.File)
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		return nil, err
 	}
-	var files []logFile
+	var files []File
 	for _, entry := range entries {
 		name := filepath.Join(directory, entry.Name())
 		number, notRotated := strconv.ParseUint(strings.TrimPrefix(name, r.File+"."), 10, 32)
@@ -128,8 +182,8 @@ func (r Retention) newestFirst() ([]logFile, error) {
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, logFile{name, number, uint64(info.Size())})
+		files = append(files, File{Name: name, Inode: info.Sys().(*syscall.Stat_t).Ino, Size: info.Size(), Modified: info.ModTime(), number: number})
 	}
-	slices.SortFunc(files, func(a, b logFile) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(files, func(a, b File) int { return cmp.Compare(a.number, b.number) })
 	return files, nil
 }

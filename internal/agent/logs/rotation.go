@@ -32,7 +32,7 @@ func (r *Rotation) askIfDue(file string, end position, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	r.isPressing = audit.isNearlyFull()
+	r.isPressing = audit.IsNearlyFull()
 	if !r.isDue(end, audit, now) {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (r *Rotation) isDue(end position, partition Audit, now time.Time) bool {
 	grown := end.Offset - r.asked.Offset
 	isRecent := end.Inode == r.asked.Inode && grown >= 0 && grown < share/32
 	// A request also runs [Retention.MakeRoom]. Without that, a file that has less room than its share would fill the partition.
-	if partition.isNearlyFull() {
+	if partition.IsNearlyFull() {
 		return !isRecent || now.Sub(r.askedAt) >= repeatInterval
 	}
 	return end.Offset > share && !isRecent

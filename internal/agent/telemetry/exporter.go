@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/strongroom/strongroom/internal/agent/boottime"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node/expiry"
@@ -37,6 +38,7 @@ type Exporter struct {
 	roots     atomic.Pointer[RootTokens]
 	roles     atomic.Pointer[Roles]
 	leases    atomic.Pointer[leases.Status]
+	outbox    atomic.Pointer[outbox.Status]
 	shipping  atomic.Pointer[Shipping]
 	storage   atomic.Pointer[func() Storage]
 	duration  prometheus.Histogram
@@ -139,7 +141,7 @@ func (e *Exporter) Describe(ch chan<- *prometheus.Desc) {
 		ch <- d
 	}
 	ch <- outboundRefused
-	for _, d := range slices.Concat(joinDescs, snapshotDescs, logDescs, storageDescs, roleDescs, leaseDescs) {
+	for _, d := range slices.Concat(joinDescs, snapshotDescs, logDescs, outboxDescs, storageDescs, roleDescs, leaseDescs) {
 		ch <- d
 	}
 }
@@ -167,6 +169,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		s.collect(ch)
 	}
 	e.collectRefused(ch)
+	e.collectOutbox(ch)
 	if a := e.audit.Load(); a != nil {
 		a.collect(ch)
 	}

@@ -109,5 +109,8 @@ func (o Options) writeIdentity(id node.Identity) error {
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", node.IdentityPath, err)
 	}
+	if err := id.AuditTrail().Write(o.path("/")); err != nil {
+		return fmt.Errorf("cannot write %s: %w", node.AuditTrailPath, err)
+	}
 	return nil
 }

@@ -73,8 +73,9 @@ var additions = []addition{
 	},
 	{level: feature.StoreCA, macSpellings: true},
 	{
-		level:    feature.SafeDefaults,
-		names:    []string{"firewall.peer_networks", "bootstrap.host", "group", "retire.aws.launch_hook", "retire.gcp.endpoint"},
+		level: feature.SafeDefaults,
+		names: []string{"firewall.peer_networks", "bootstrap.host", "group", "retire.aws.launch_hook", "retire.gcp.endpoint",
+			"snapshot.keep_audit_for"},
 		optional: []string{"retire.aws.group", "retire.aws.hook"},
 	},
 }
