@@ -286,10 +286,11 @@ variable "backup_recipients" {
 variable "backup" {
   description = "The schedule and the retention of the backups."
   type = object({
-    every      = optional(string)
-    keep_for   = optional(string)
-    keep_least = optional(number)
-    keep_most  = optional(number)
+    every          = optional(string)
+    keep_for       = optional(string)
+    keep_least     = optional(number)
+    keep_most      = optional(number)
+    keep_audit_for = optional(string)
   })
   default = {}
 }

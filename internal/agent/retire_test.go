@@ -5,18 +5,22 @@ import (
 	"errors"
 	"log/slog"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/coreos/go-systemd/v22/journal"
 
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // condemned is a cloud that terminates this machine.
@@ -83,5 +87,34 @@ func TestCloudNoticesAreOnlyForClouds(t *testing.T) {
 		if CloudNotices(nil)(node.Retire{Type: label}) == nil {
 			t.Errorf("%s has no client", label)
 		}
+	}
+}
+
+// stoppedUnits records which units are stopped.
+type stoppedUnits struct {
+	Units
+	stopped []string
+}
+
+func (u *stoppedUnits) Stop(_ context.Context, name string) error {
+	u.stopped = append(u.stopped, name)
+	return nil
+}
+
+func TestRetiredNodeStopsItsServerAndWaitsOnlyForAnObjectStore(t *testing.T) {
+	root := t.TempDir()
+	must.NoError(t, os.MkdirAll(filepath.Dir(root+outbox.SocketPath), 0o700))
+	must.NoError(t, os.WriteFile(root+outbox.SocketPath, nil, 0o600)) // Nothing answers there.
+	units := &stoppedUnits{}
+	a := &Agent{Options: Options{Units: units, Outbox: &outbox.Client{Root: root}}}
+	a.Server.Unit = "vault.service"
+
+	must.NoError(t, node.AuditTrail{Recipients: []string{"key"}}.Write(root))
+	must.NoError(t, a.saveAuditTrail(t.Context(), true))
+
+	must.NoError(t, node.AuditTrail{Recipients: []string{"key"}, Stores: []string{"s3:backups"}}.Write(root))
+	err := a.saveAuditTrail(t.Context(), true)
+	if err == nil || !strings.Contains(err.Error(), "cannot reach the outbox") || strings.Join(units.stopped, " ") != "vault.service" {
+		t.Errorf("stopped %v, and got %v", units.stopped, err)
 	}
 }

@@ -378,22 +378,23 @@ variable "backup_recipients" {
 variable "backup" {
   description = "The schedule and the retention of the backups."
   type = object({
-    every      = optional(string)
-    keep_for   = optional(string)
-    keep_least = optional(number)
-    keep_most  = optional(number)
+    every          = optional(string)
+    keep_for       = optional(string)
+    keep_least     = optional(number)
+    keep_most      = optional(number)
+    keep_audit_for = optional(string)
   })
   default  = {}
   nullable = false
 
   validation {
-    condition = alltrue([for least, text in { 900 = var.backup.every, 3600 = var.backup.keep_for } : text == null || try(
+    condition = alltrue([for least, text in { 900 = var.backup.every, 3600 = var.backup.keep_for, 86400 = var.backup.keep_audit_for } : text == null || try(
       sum([for part in regexall("(\\d+)(\\D)", regex("^(?:\\d+[smhdw])+$", text)) :
         part[0] * { s = 1, m = 60, h = 3600, d = 86400, w = 604800 }[part[1]]
       ]) >= tonumber(least),
       false,
     )])
-    error_message = "backup.every (at least 15m) and backup.keep_for (at least 1h) must be durations such as 6h or 30d."
+    error_message = "backup.every (at least 15m), backup.keep_for (at least 1h) and backup.keep_audit_for (at least 1d) must be durations such as 6h or 30d."
   }
 
   validation {

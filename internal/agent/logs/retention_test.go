@@ -62,6 +62,7 @@ func TestOldFilesGoOnlyIfTheirRoomIsNeeded(t *testing.T) {
 		"thousands of files":                {files: sizes{"log": 5, "log.1": 45, "log.999": 20, "log.12000": 20}, deleted: "log.12000"},
 		"a stated number that fits":         {files: sizes{"log": 5, "log.1": 45, "log.2": 20, "log.3": 15}, keep: 16},
 		"a stated number that does not fit": {files: sizes{"log": 5, "log.1": 45, "log.2": 20, "log.3": 25}, keep: 30, deleted: "log.3"},
+		"more than the stated number":       {files: sizes{"log": 1, "log.1": 1, "log.2": 1, "log.3": 1}, keep: 2, deleted: "log.3"},
 		"a shared file system":              {files: sizes{"log": 1, "log.1": 50, "log.2": 9}, shared: true, deleted: "log.2"},
 		"a stated number on a shared one":   {files: sizes{"log": 1, "log.1": 50, "log.2": 9}, shared: true, keep: 12},
 	} {

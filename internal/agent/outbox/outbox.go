@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -29,6 +30,8 @@ type Outbox struct {
 	Root      string // of the files in /run
 	Log       *slog.Logger
 	Now       func() time.Time
+
+	syncedVersion time.Time // the audit file's time at its last sync; only Run uses it
 
 	mu       sync.Mutex
 	isLoaded bool
@@ -65,11 +68,25 @@ func (o *Outbox) Run(ctx context.Context) {
 }
 
 func (o *Outbox) tick(ctx context.Context) {
+	o.syncLog()
 	selected := fullPieces
 	if o.isOverdue() {
 		selected = everything
 	}
 	_ = o.seal(ctx, selected) // The status has the error.
+}
+
+// syncLog bounds what a power cut takes, because the server never syncs its file.
+func (o *Outbox) syncLog() {
+	file, err := os.Open(o.Retention.File)
+	if err != nil {
+		return // The server has not created it yet.
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err == nil && !info.ModTime().Equal(o.syncedVersion) && file.Sync() == nil {
+		o.syncedVersion = info.ModTime()
+	}
 }
 
 func (o *Outbox) isOverdue() bool {

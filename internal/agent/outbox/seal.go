@@ -21,6 +21,8 @@ const (
 	sealDelayWithoutStore = time.Hour
 	// abandonedLine is the time after which an incomplete line will stay so. The server writes an entry with one call.
 	abandonedLine = 5 * time.Second
+	// maxDamaged is how much of a damaged line is repaired at once. Only NUL bytes make a longer one.
+	maxDamaged = 64 << 20
 )
 
 // NewWriter returns a writer that lacks only its stream's key and head.
@@ -109,23 +111,12 @@ func (o *Outbox) advance(ctx context.Context, g goal) error {
 // sealFrom seals the next lines of a file, and returns their size. That is 0 if only a line remains that is being written.
 //
 // Saving the state commits the piece, its head and the file's progress together, so a crash neither skips nor repeats an entry.
-func (o *Outbox) sealFrom(ctx context.Context, f rawFile, file *os.File) (size int64, err error) {
-	intact, damaged, err := scan(io.NewSectionReader(file, f.sealed, f.unsealed()))
-	if err != nil {
-		return 0, err
-	}
-	switch {
-	case intact > 0:
-		size, err = o.sealLines(ctx, io.NewSectionReader(file, f.sealed, intact), f.Modified)
-	case damaged > 0:
-		size, err = o.sealDamaged(ctx, io.NewSectionReader(file, f.sealed, damaged), f.Modified)
-	case o.Now().Sub(f.Modified).Abs() >= abandonedLine:
-		size, err = o.sealDamaged(ctx, io.NewSectionReader(file, f.sealed, f.unsealed()), f.Modified)
-	}
+func (o *Outbox) sealFrom(ctx context.Context, f rawFile, file *os.File) (int64, error) {
+	size, err := o.sealNext(ctx, io.NewSectionReader(file, f.sealed, f.unsealed()), f.Modified)
 	if err != nil || size == 0 {
 		return 0, err
 	}
-	// The server never syncs. After a power cut, the file would be shorter than its progress, and be sealed again.
+	// After a power cut, the file could otherwise be shorter than its progress, and be sealed again.
 	if err := file.Sync(); err != nil {
 		return 0, err
 	}
@@ -136,6 +127,28 @@ func (o *Outbox) sealFrom(ctx context.Context, f rawFile, file *os.File) (size i
 	o.state.noteProgress(progress{Inode: f.Inode, Sealed: f.sealed + size, Ending: sum, Modified: f.Modified})
 	o.unsealedSince = o.state.Head.Last
 	return size, o.save()
+}
+
+func (o *Outbox) sealNext(ctx context.Context, log *io.SectionReader, written time.Time) (int64, error) {
+	intact, damaged, err := scan(log)
+	switch {
+	case err != nil:
+		return 0, err
+	case intact > 0:
+		return o.sealLines(ctx, io.NewSectionReader(log, 0, intact), written)
+	case damaged > 0:
+		return o.sealDamaged(ctx, io.NewSectionReader(log, 0, damaged), written)
+	}
+	elements, err := leadingXML(log)
+	switch {
+	case err != nil:
+		return 0, err
+	case len(elements) > 0:
+		return int64(len(elements)), o.sealText(ctx, append(elements, '\n'), written)
+	case o.Now().Sub(written).Abs() >= abandonedLine:
+		return o.sealDamaged(ctx, log, written)
+	}
+	return 0, nil
 }
 
 // sealLines makes one piece, and returns how many bytes it contains.
@@ -155,20 +168,25 @@ func (o *Outbox) sealLines(ctx context.Context, lines *io.SectionReader, written
 	return sealed.Size, nil
 }
 
-func (o *Outbox) sealDamaged(ctx context.Context, damaged *io.SectionReader, written time.Time) (int64, error) {
-	line, err := io.ReadAll(damaged)
+func (o *Outbox) sealDamaged(ctx context.Context, damaged io.Reader, written time.Time) (int64, error) {
+	line, err := io.ReadAll(io.LimitReader(damaged, maxDamaged))
 	if err != nil {
 		return 0, err
 	}
 	o.Log.Warn("the audit log has a torn line, as a power cut or a full partition leaves it", "bytes", len(line))
-	for rest := repair(line); len(rest) > 0; {
-		size, err := o.sealLines(ctx, io.NewSectionReader(bytes.NewReader(rest), 0, int64(len(rest))), written)
+	return int64(len(line)), o.sealText(ctx, repair(line), written)
+}
+
+// sealText seals whole lines that differ from the file's.
+func (o *Outbox) sealText(ctx context.Context, lines []byte, written time.Time) error {
+	for len(lines) > 0 {
+		size, err := o.sealLines(ctx, io.NewSectionReader(bytes.NewReader(lines), 0, int64(len(lines))), written)
 		if err != nil {
-			return 0, err
+			return err
 		}
-		rest = rest[size:]
+		lines = lines[size:]
 	}
-	return int64(len(line)), nil
+	return nil
 }
 
 func (o *Outbox) writer() (audittrail.Writer, error) {

@@ -41,10 +41,24 @@ func scan(log *io.SectionReader) (intact, damaged int64, err error) {
 	return intact, 0, nil
 }
 
+// leadingXML returns the beginning of a log of the format jsonx, up to the end of a tag. Vault writes that format
+// without any newline.
+func leadingXML(log *io.SectionReader) ([]byte, error) {
+	first := make([]byte, 1)
+	if _, err := log.ReadAt(first, 0); err != nil || first[0] == '{' {
+		return nil, err
+	}
+	text := make([]byte, min(log.Size(), audittrail.FullSize))
+	if _, err := log.ReadAt(text, 0); err != nil {
+		return nil, err
+	}
+	return text[:bytes.LastIndexByte(text, '>')+1], nil
+}
+
 // shape is what can be seen of a line without parsing it.
 type shape struct {
 	size       int64
-	isObject   bool // other lines have the format jsonx
+	isObject   bool
 	hasNUL     bool
 	openBraces int
 }

@@ -55,7 +55,7 @@ func TestNodeCheckAcceptsEveryModeOfTheModules(t *testing.T) {
 			{`pki = { mount = "pki/nodes", namespace = "ops", auth_mount = "ec2" }`, `mount="ec2"`},
 			{`egress = ["*.example.net:443", "10.4.0.7:636", "10.4.0.0/24:1", "10.3.0.0/16", "10.5.0.1", "2001:db8::/32",
 				"[2001:db8::7]:53"]`, `["2001:db8::7/128",]"port"=53"udp"=true`},
-			{`backup = { every = "15m", keep_for = "1d12h", keep_least = 2, keep_most = 2 }`, `keep_most=2`},
+			{`backup = { every = "15m", keep_for = "1d12h", keep_least = 2, keep_most = 2, keep_audit_for = "90d" }`, `keep_most=2`},
 			{`key_holders = { "a.b_c" = ` + alice + " }\nthreshold = 1\n" + `replaces = ["unknown"]`, `share"a.b_c"`},
 			{"monitoring = []\n" + `extra_config = "server {\n  ui = true\n}"`, `ingress=[]`},
 		} {
@@ -108,6 +108,7 @@ func TestWrongVariablesFailThePlan(t *testing.T) {
 			`backup_recipients = []`:                            "backup_recipients must",
 			`backup = { every = "5m" }`:                         "backup.every",
 			`backup = { keep_for = "30" }`:                      "backup.every",
+			`backup = { keep_audit_for = "12h" }`:               "backup.every",
 			`backup = { keep_most = 3 }`:                        "backup.keep_least",
 			`cluster_issuer = true`:                             "exclude each other",
 			`keep_shares_on_node = true`:                        "require operator_ca",
