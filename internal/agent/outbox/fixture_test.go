@@ -145,7 +145,7 @@ func (m *machine) requireAllOnce(sink objectstore.Store, further ...string) {
 	m.t.Helper()
 	want := slices.Sorted(slices.Values(slices.Concat(m.written, further)))
 	if got := m.read(sink); !slices.Equal(got, want) {
-		m.t.Fatalf("got %d lines, want %d:\n%.2000q", len(got), len(want), got)
+		m.t.Fatalf("got %d lines, want %d:\n%.2000s", len(got), len(want), strings.Join(got, ""))
 	}
 	if gaps := m.gaps(sink); len(gaps) > 0 {
 		m.t.Fatalf("gaps: %v", gaps)

@@ -57,9 +57,12 @@ func (o *Outbox) makeRoom(ctx context.Context) error {
 		if !r.isShort() {
 			return nil
 		}
-		err = o.deletePieces(ctx, r, func(p audittrail.Piece) bool { return r.isShort() && o.state.hasCopy(p) })
-		if err != nil || !r.isExhausted() || o.expectsRoom(files, r) {
+		isSpare := func(p audittrail.Piece) bool { return r.isShort() && o.state.hasCopy(p) && o.state.isInEveryStore(p) }
+		if err := o.deletePieces(ctx, r, isSpare); err != nil {
 			return err
+		}
+		if !r.isExhausted() || o.expectsRoom(files, r) {
+			return nil
 		}
 		return o.giveUpOldest(ctx, files, r)
 	})
@@ -153,7 +156,11 @@ func (o *Outbox) expectsRoom(files []rawFile, r *room) bool {
 // giveUpOldest leaves a gap in the stream's numbers, by which every reader sees the loss.
 func (o *Outbox) giveUpOldest(ctx context.Context, files []rawFile, r *room) error {
 	before := o.state.Losses
-	err := o.deletePieces(ctx, r, func(audittrail.Piece) bool { return r.isExhausted() })
+	// A store that is down misses these, but they are not lost.
+	err := o.deletePieces(ctx, r, func(p audittrail.Piece) bool { return r.isExhausted() && o.state.hasCopy(p) })
+	if err == nil {
+		err = o.deletePieces(ctx, r, func(audittrail.Piece) bool { return r.isExhausted() })
+	}
 	for _, f := range closedFiles(files) {
 		if err != nil || !r.isExhausted() {
 			break
@@ -186,7 +193,7 @@ func (o *Outbox) expire(ctx context.Context) error {
 	return o.deletePieces(ctx, &room{}, func(p audittrail.Piece) bool {
 		age := o.Now().Sub(p.Last)
 		isExpired := age > o.state.Settings.KeepFor && o.state.hasCopy(p)
-		isRedundant := age > keepUploaded && o.state.isInEveryStore(p)
+		isRedundant := age > keepUploaded && len(o.state.Settings.Stores) > 0 && o.state.isInEveryStore(p)
 		return isExpired || isRedundant
 	})
 }

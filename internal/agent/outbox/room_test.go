@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +22,8 @@ func noise(size int) []byte {
 	return random
 }
 
+func halfCompressible() string { return strings.Repeat(hex.EncodeToString(noise(15<<10)), 2) }
+
 // smallPartition has room for 32 files of [machine.fill], or for about 55 of their pieces.
 func smallPartition(t *testing.T) string {
 	directory := t.TempDir()
@@ -33,7 +36,7 @@ func smallPartition(t *testing.T) string {
 func (m *machine) fill(files int, afterEach func()) {
 	for range files {
 		m.rotate()
-		m.append(m.log, m.entry(hex.EncodeToString(noise(31<<10))))
+		m.append(m.log, m.entry(halfCompressible()))
 		m.pass(settleTime)
 		m.tick()
 		afterEach()
@@ -68,7 +71,7 @@ func TestFullPartitionWithoutCopiesLosesTheOldestVisibly(t *testing.T) {
 	m.restart()
 	s, kept, gaps := m.status(), m.read(m.client.Sink()), m.gaps(m.client.Sink())
 	lost := len(m.written) - len(kept)
-	if lost == 0 || len(kept) < 50 || !slices.Equal(kept, m.written[lost:]) {
+	if lost == 0 || len(kept) < 45 || !slices.Equal(kept, m.written[lost:]) {
 		t.Errorf("kept %d entries of %d, or not the newest", len(kept), len(m.written))
 	}
 	if s.LostPieces != uint64(lost) || s.LostAt.IsZero() || len(gaps) != 1 || gaps[0].To != uint64(lost) {
@@ -83,7 +86,7 @@ func TestFilesThatFillThePartitionAfterAnUpgradeAreAllSealed(t *testing.T) {
 	m := newMachineOn(t, smallPartition(t))
 	for range 30 {
 		m.rotate()
-		m.append(m.log, m.entry(hex.EncodeToString(noise(31<<10))))
+		m.append(m.log, m.entry(halfCompressible()))
 	}
 	m.pass(settleTime)
 	m.seal()

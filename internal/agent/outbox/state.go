@@ -76,7 +76,7 @@ func (s state) hasCopy(p audittrail.Piece) bool {
 
 func (s state) isInEveryStore(p audittrail.Piece) bool {
 	lacksIt := func(store string) bool { return !s.Copies[store].Includes(p) }
-	return len(s.Settings.Stores) > 0 && !slices.ContainsFunc(s.Settings.Stores, lacksIt)
+	return !slices.ContainsFunc(s.Settings.Stores, lacksIt)
 }
 
 // noteCopies ignores what lies beyond a head, so that no later piece counts as copied.
