@@ -22,7 +22,9 @@ func noise(size int) []byte {
 	return random
 }
 
-func halfCompressible() string { return strings.Repeat(hex.EncodeToString(noise(15<<10)), 2) }
+func halfCompressible() string {
+	return hex.EncodeToString(noise(28<<10)) + strings.Repeat("a", 6<<10)
+}
 
 // smallPartition has room for 32 files of [machine.fill], or for about 55 of their pieces.
 func smallPartition(t *testing.T) string {
@@ -66,7 +68,7 @@ func TestFullPartitionWithoutCopiesLosesTheOldestVisibly(t *testing.T) {
 		return
 	}
 	m := newMachineOn(t, smallPartition(t))
-	m.fill(70, func() {})
+	m.fill(80, func() {})
 	m.seal()
 	m.restart()
 	s, kept, gaps := m.status(), m.read(m.client.Sink()), m.gaps(m.client.Sink())
