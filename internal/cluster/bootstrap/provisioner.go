@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -72,7 +73,7 @@ func (r *run) wrap(ctx context.Context) error {
 	if err := r.limitTokens(ctx, life); err != nil {
 		return err
 	}
-	request := map[string]any{"policies": []string{"strongroom-provisioner"}, "no_default_policy": true, "period": life, "explicit_max_ttl": life,
+	request := map[string]any{"policies": []string{policies.Provisioner}, "no_default_policy": true, "period": life, "explicit_max_ttl": life,
 		"display_name": "strongroom-provisioner", "renewable": true}
 	headers := http.Header{"X-Vault-Wrap-Ttl": {fmt.Sprintf("%d", int64(p.Wrap/time.Second))}}
 	var raw json.RawMessage

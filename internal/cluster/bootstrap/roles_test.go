@@ -152,6 +152,7 @@ func rolesDoWhatTheManualSays(t *testing.T, w *world) {
 	t.Run("lifetimes", r.lifetimes)
 	t.Run("paths that need sudo", r.sudoPaths)
 	t.Run("the provisioner sets up and reads no secret", r.provisioner)
+	t.Run("the provisioner manages nested engines", r.nestedEngines)
 	t.Run("the administrator", r.admin)
 	t.Run("the narrow roles", r.narrowRoles)
 	t.Run("nobody takes a login away", r.loginsStay)
@@ -185,7 +186,7 @@ func (r *logins) sudoPaths(t *testing.T) {
 	others := map[string]*regexp.Regexp{
 		"agent":       regexp.MustCompile(`^(sys/audit|sys/rotate|sys/step-down|sys/plugins/catalog/.*|auth/token/accessors/?)$`),
 		"rollout":     regexp.MustCompile(`^sys/(audit|step-down|plugins/catalog/.*)$`),
-		"provisioner": regexp.MustCompile(`^sys/auth/`), "break-glass": regexp.MustCompile(`^sys/(generate-root|rekey|rotate/(root|recovery)/)`),
+		"provisioner": regexp.MustCompile(`^sys/(auth/|remount$)`), "break-glass": regexp.MustCompile(`^sys/(generate-root|rekey|rotate/(root|recovery)/)`),
 		"snapshot": regexp.MustCompile(`^$`), "certificate": regexp.MustCompile(`^$`), "authority": regexp.MustCompile(`^$`),
 	}
 	found := 0
@@ -235,14 +236,42 @@ func (r *logins) provisioner(t *testing.T) {
 	// A tool such as Terraform reads back what it has written.
 	p.may(t, "GET pki/config/urls", "GET pki/config/crl", "GET pki/config/cluster", "GET pki/config/issuers", "GET pki/roles/web",
 		"GET pki/config/acme", "GET pki/config/auto-tidy", "GET pki/issuer/default", "GET database/roles/app", "GET transit/keys/app")
-	r.root.may(t, `POST old/config {"a":"b"}`, `POST old/keys/api {"a":"b"}`, `POST old/roles/app/password {"a":"b"}`)
-	p.mayNot(t, "GET old/config", "GET old/keys/api", "GET old/roles/app/password", "GET transit/backup/app",
+	p.may(t, "GET kv/config", "LIST pki/issuers", "LIST pki/roles")
+	r.root.may(t, `POST old/roles/app/password {"a":"b"}`)
+	p.mayNot(t, "GET old/roles/app/password", "GET transit/backup/app",
 		"POST pki/sign/web {}", "POST pki/issuer/default/issue/web {}", "POST pki/root/generate/exported {}",
 		"POST pki/issuers/generate/root/exported {}")
-	r.root.may(t, `POST old/config/password {"a":"b"}`, `POST kv/data/config {"data":{"a":"b"}}`)
-	p.mayNot(t, "GET old/config/password", "GET old/x", "GET kv/data/config", `POST kv/data/config {"data":{}}`, "GET database/creds/app", "POST pki/issue/web {}",
+	r.root.may(t, `POST kv/data/config {"data":{"a":"b"}}`)
+	p.mayNot(t, "GET old/config/app/password", "GET old/x", "GET kv/data/config", `POST kv/data/config {"data":{}}`, "GET database/creds/app", "POST pki/issue/web {}",
 		"POST transit/decrypt/app {}", "GET transit/export/encryption-key/app", `POST sys/config/reload/license {}`, "GET sys/storage/raft/snapshot",
 		"POST auth/token/create-orphan {}", "POST auth/token/roles/x {}", `POST sys/auth/token/tune {"max_lease_ttl":"999h"}`)
+}
+
+// nestedEngines also mounts KV engines at paths that look like the settings of other engines.
+func (r *logins) nestedEngines(t *testing.T) {
+	p := r.clients["provisioner"]
+	const connection = ` {"plugin_name":"postgresql-database-plugin","connection_url":"postgres://127.0.0.1:1/app","verify_connection":false}`
+	for _, mount := range []string{"pg", "eu/pg", "eu/prod/pg", "eu/prod/shop/pg"} {
+		p.may(t, "POST sys/mounts/"+mount+` {"type":"database"}`, "POST "+mount+"/config/app"+connection, "GET "+mount+"/config/app",
+			"LIST "+mount+"/config", "POST "+mount+`/roles/app {"db_name":"app"}`, "GET "+mount+"/roles/app")
+		p.mayNot(t, "GET "+mount+"/creds/app")
+	}
+	for _, mount := range []string{"flat", "team/kv", "team/config", "team/keys", "team/role", "us/config/prod", "us/prod/shop/kv"} {
+		p.may(t, "POST sys/mounts/"+mount+` {"type":"kv-v2"}`)
+		eventually.Succeeds(t, mount+" has set itself up", time.Minute, func() error {
+			if answer := p.send(t, "GET "+mount+"/config"); answer.status >= 300 {
+				return fmt.Errorf("%d %q", answer.status, answer.Errors)
+			}
+			return nil
+		})
+		for _, folder := range []string{"", "app/", "config/prod/"} {
+			for _, name := range []string{"x", "config", "config/db", "roles/web", "keys/api/config"} {
+				p.mayNot(t, "GET "+mount+"/data/"+folder+name, "POST "+mount+"/data/"+folder+name+` {"data":{}}`)
+			}
+		}
+	}
+	p.may(t, `POST sys/remount {"from":"eu/pg","to":"eu/postgres"}`)
+	p.mayNot(t, "GET identity/oidc/config", "GET sys/config/cors", "GET auth/token/roles/x", "GET strongroom/config")
 }
 
 func (r *logins) admin(t *testing.T) {

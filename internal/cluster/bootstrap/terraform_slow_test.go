@@ -21,9 +21,12 @@ import (
 
 // usualAdditions are the other objects that the manual says the provisioner can manage.
 const usualAdditions = `
+variable "folder" {
+  default = ""
+}
 resource "vault_mount" "more" {
-  for_each = { issuing = "pki", transit = "transit", kv = "kv" }
-  path     = each.key
+  for_each = { issuing = "pki", transit = "transit", kv = "kv", database = "database", ssh = "ssh" }
+  path     = "${var.folder}${each.key}"
   type     = each.value
   options  = each.key == "kv" ? { version = "2" } : null
 }
@@ -57,15 +60,63 @@ resource "vault_transit_secret_backend_key" "app" {
   name             = "app"
   deletion_allowed = true
 }
+resource "vault_kv_secret_backend_v2" "kv" {
+  mount        = vault_mount.more["kv"].path
+  max_versions = 5
+}
+resource "vault_database_secret_backend_connection" "app" {
+  backend           = vault_mount.more["database"].path
+  name              = "app"
+  allowed_roles     = ["app"]
+  verify_connection = false
+  postgresql {
+    connection_url = "postgres://127.0.0.1:1/app"
+  }
+}
+resource "vault_database_secret_backend_role" "app" {
+  backend             = vault_mount.more["database"].path
+  name                = "app"
+  db_name             = vault_database_secret_backend_connection.app.name
+  creation_statements = ["CREATE ROLE \"{{name}}\""]
+}
+resource "vault_database_secrets_mount" "other" {
+  path = "${var.folder}other"
+  postgresql {
+    name              = "other"
+    connection_url    = "postgres://127.0.0.1:1/other"
+    verify_connection = false
+  }
+}
+resource "vault_ssh_secret_backend_ca" "ssh" {
+  backend              = vault_mount.more["ssh"].path
+  generate_signing_key = true
+  key_type             = "ssh-ed25519"
+}
+resource "vault_mount" "root" {
+  path = "${var.folder}root-ca"
+  type = "pki"
+}
+resource "vault_pki_secret_backend_root_cert" "root" {
+  backend     = vault_mount.root.path
+  type        = "internal"
+  common_name = "Another CA"
+  key_type    = "ec"
+  key_bits    = 256
+}
+resource "vault_pki_secret_backend_role" "root" {
+  backend         = vault_mount.root.path
+  name            = "web"
+  allowed_domains = ["example.net"]
+}
 `
 
 var issuedCertificate = regexp.MustCompile(`(?s)\ncertificate +(-----BEGIN.*?-----END CERTIFICATE-----)`)
 
 func TestProvisionerAppliesTheExampleOfTheVaultProvider(t *testing.T) {
-	w := newWorld(t, "vault", servertest.Vault)
+	w := newWorld(t, servertest.Product().ID, servertest.Variable())
 	r := newLogins(t, w.start(12, w.seal), "cert")
 	provisioner := r.clients["provisioner"]
-	for _, program := range []terraform.Program{terraform.Terraform, terraform.OpenTofu} {
+	for program, folder := range map[terraform.Program]string{terraform.Terraform: "eu/prod/shop/", terraform.OpenTofu: ""} {
 		t.Run(string(program), func(t *testing.T) {
 			tf := terraform.New(t, program, "examples/vault-provider", "vault")
 			tf.Env = append(tf.Env, "VAULT_ADDR="+r.v.url(), "VAULT_TOKEN="+provisioner.token,
@@ -110,6 +161,7 @@ func TestProvisionerAppliesTheExampleOfTheVaultProvider(t *testing.T) {
 			tf.Run("apply", "-auto-approve", "-var=domain=other.example.net")
 
 			tf.Write("more.tf", usualAdditions)
+			tf.Write("folder.auto.tfvars", fmt.Sprintf("folder = %q", folder))
 			tf.Run("apply", "-auto-approve")
 			if drift := tf.Plan(); len(drift) > 0 {
 				t.Errorf("with the additions, the second plan changes %v:\n%s", drift, tf.Run("show", "plan"))
@@ -118,7 +170,7 @@ func TestProvisionerAppliesTheExampleOfTheVaultProvider(t *testing.T) {
 			tf.Run("destroy", "-auto-approve")
 			left := fmt.Sprint(r.root.may(t, "GET sys/mounts").Data, r.root.may(t, "GET sys/auth").Data,
 				r.root.may(t, "LIST sys/policies/acl").Data)
-			for _, name := range []string{"pki-apps/", "approle/", " web"} {
+			for _, name := range []string{"pki-apps/", "database/", "approle/", " web"} {
 				if strings.Contains(left, name) {
 					t.Errorf("%s was not destroyed", name)
 				}

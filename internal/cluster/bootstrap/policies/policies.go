@@ -18,6 +18,7 @@ const (
 	Authority   = Prefix + "authority"
 	BreakGlass  = Prefix + "break-glass"
 	Certificate = Prefix + "certificate"
+	Provisioner = Prefix + "provisioner"
 	Rollout     = Prefix + "rollout"
 	Snapshot    = Prefix + "snapshot"
 )
@@ -44,8 +45,11 @@ func For(mount string, nodeRoles ...string) []Policy {
 	for _, name := range names {
 		text, _ := files.ReadFile(name)
 		p := Policy{Name: strings.TrimSuffix(name, ".hcl"), Text: atMount(string(text), mount)}
-		if p.Name == Agent {
+		switch p.Name {
+		case Agent:
 			p.Text = WithBinding(p.Text, mount, nodeRoles)
+		case Provisioner:
+			p.Text = ForProvisioner(mount)
 		}
 		all = append(all, p)
 	}

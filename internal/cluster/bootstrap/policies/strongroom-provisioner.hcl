@@ -9,35 +9,37 @@ path "sys/policies/acl/*" { capabilities = ["create", "read", "update", "delete"
 path "sys/policies/password/*" { capabilities = ["create", "read", "update", "delete", "list"] }
 path "auth/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
 path "identity/group*" { capabilities = ["create", "read", "update", "delete", "list"] }
+path "identity/*" { capabilities = ["deny"] }
 
-# The settings of engines. Most cannot be read, because a KV engine of version 1 may have a secret at these paths.
-path "+/config" { capabilities = ["create", "update", "delete", "list"] }
-path "+/config/*" { capabilities = ["create", "update", "delete", "list"] }
-path "+/role/*" { capabilities = ["create", "update", "delete", "list"] }
-path "+/roles/*" { capabilities = ["create", "update", "delete", "list"] }
-path "+/static-role/*" { capabilities = ["create", "update", "delete", "list"] }
-path "+/static-roles/*" { capabilities = ["create", "update", "delete", "list"] }
-path "+/keys/+" { capabilities = ["create", "update", "delete", "list"] }
-path "+/keys/+/config" { capabilities = ["create", "update", "delete", "list"] }
+# The settings of engines, which a tool such as Terraform reads back. Strongroom repeats these rules for mounts with up to
+# four path segments, and adds rules that keep them from matching the secrets of a KV engine of version 2. None may end
+# in "*", which would match all secrets of such an engine at a path like team/config.
+path "+/config" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/config/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/role/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/role/+/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/roles/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/static-role/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/static-role/+/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/static-roles/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/roleset/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/static-account/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/library/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/issuer/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/key/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/keys/+" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/keys/+/config" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
+path "+/issuers/" { capabilities = ["list"] }
+path "+/keys/generate/internal" { capabilities = ["update"] }
 path "+/rotate-root" { capabilities = ["update"] }
 path "+/rotate-root/+" { capabilities = ["update"] }
 path "+/root/generate/internal" { capabilities = ["update"] }
+path "+/root/rotate/internal" { capabilities = ["update"] }
 path "+/root/sign-intermediate" { capabilities = ["update"] }
 path "+/intermediate/generate/internal" { capabilities = ["update"] }
+path "+/intermediate/set-signed" { capabilities = ["update"] }
 path "+/issuers/generate/+/internal" { capabilities = ["update"] }
 path "+/issuer/+/sign-intermediate" { capabilities = ["update"] }
-path "+/intermediate/set-signed" { capabilities = ["update"] }
-
-# The settings that a tool such as Terraform reads back: roles, a PKI, and the transit engine at its default path.
-path "+/roles/+" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/issuer/+" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/acme" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/auto-tidy" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/cluster" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/crl" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/issuers" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "+/config/urls" { capabilities = ["create", "read", "update", "delete", "list"] }
-path "transit/keys/+" { capabilities = ["create", "read", "update", "delete", "list"] }
 
 # Its own token, and children with the same policy, such as Terraform creates.
 path "auth/token/*" { capabilities = ["deny"] }
@@ -57,6 +59,13 @@ path "auth/cert/*" { capabilities = ["read", "list"] }
 path "sys/mounts/strongroom" { capabilities = ["read"] }
 path "sys/mounts/strongroom/*" { capabilities = ["read"] }
 path "strongroom/*" { capabilities = ["deny"] }
+path "sys/remount" {
+  capabilities = ["update", "sudo"]
+  denied_parameters = {
+    "from" = ["auth/cert", "auth/cert/*", "strongroom", "strongroom/*", "strongroom-pki", "strongroom-pki/*", "/*"]
+  }
+}
+path "sys/remount/status/+" { capabilities = ["read"] }
 
 # The engine that issues the certificates of the nodes. Whoever can use it can log in as a node, and read snapshots.
 path "sys/mounts/strongroom-pki" { capabilities = ["read"] }
