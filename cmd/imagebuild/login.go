@@ -20,14 +20,15 @@ func newLoginCommand() *cobra.Command {
 	var format *string
 	c := &cobra.Command{
 		Use:   "login DIR",
-		Short: "Print the environment for the cluster of a directory, with an admin's token",
+		Short: "Print the environment for the cluster of a directory, with a token",
 		Long: `login prints shell commands that point the server's client at the cluster of a directory.
 They use the address of a node, so the cluster's name need not resolve yet. For a lab, they use a port on 127.0.0.1.
 If PATH lacks the server's program, and this computer has the verified one, they add it. If HTTPS_PROXY is set, they add
 the nodes to NO_PROXY. The other commands of imagebuild take DIR, and need no login.
 
-An admin also gets a token, and $` + credentials.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
-nobody does while the cluster is sealed. The commands remove the variables of an earlier login, even if this one fails.`,
+An admin also gets a token, and $` + credentials.BreakGlassVariable + ` for "rekey start --login". A provisioner gets a token for
+Terraform: see "imagebuild help ci-login". Anybody else gets no token, and nobody does while the cluster is sealed.
+The commands remove the variables of an earlier login, even if this one fails.`,
 		Example: `  eval "$(imagebuild login prod)"; vault status`,
 		Args:    nothingAfterDirectory,
 		RunE: func(c *cobra.Command, _ []string) error {

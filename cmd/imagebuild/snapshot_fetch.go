@@ -29,7 +29,7 @@ func newSnapshotFetchCommand() *cobra.Command {
 		Use:   "fetch DIRECTORY",
 		Short: "Copy the encrypted backups to this machine",
 		Long: `fetch copies the archives that a directory lacks, with their manifests. It asks all members, which read their own sinks,
-so it requires the role admin but no credentials of a store. An archive appears only when it matches its manifest. The
+so it requires the role fetcher or admin, but no credentials of a store. An archive appears only when it matches its manifest. The
 command deletes nothing, asks nothing, and prints only what is new, so it suits a daily job. At the end it tells the
 nodes about the newest copy and the latest rehearsal in the directory.
 

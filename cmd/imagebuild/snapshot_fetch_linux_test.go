@@ -34,10 +34,10 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 		return cli(append([]string{"snapshot", "fetch", directory, "--context-file", site.ContextFile(site.Issue(role))}, flags...)...)
 	}
 
-	if code, _, stderr := fetch(operator.Operator); code != exitFailure || !strings.Contains(stderr, "requires the role admin") {
+	if code, _, stderr := fetch(operator.Operator); code != exitFailure || !strings.Contains(stderr, "requires the role fetcher") {
 		t.Errorf("an operator: exit status %d, %s", code, stderr)
 	}
-	code, out, stderr := fetch(operator.Admin)
+	code, out, stderr := fetch(operator.Fetcher)
 	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.4.0") {
 		t.Errorf("exit status %d:\n%s%s", code, out, stderr)
 	}
@@ -46,6 +46,20 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	}
 	if code, _, stderr := fetch(operator.Admin, "--from-store"); code != exitUsage {
 		t.Errorf("--from-store: exit status %d, %s", code, stderr)
+	}
+}
+
+func TestSnapshotFetchTellsAFetcherThatTheNodeIsTooOld(t *testing.T) {
+	site := operatortest.NewSite(t)
+	site.Start("earlier", worker.Handlers{
+		operator.Status: func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil },
+		operator.Archives: func(_ context.Context, call *worker.Call) (any, error) {
+			return nil, operator.Operation{Name: operator.Archives, Role: operator.Admin}.Permit(call.Client)
+		},
+	})
+	code, _, stderr := cli("snapshot", "fetch", t.TempDir(), "--context-file", site.ContextFile(site.Issue(operator.Fetcher)))
+	if code != exitFailure || !strings.Contains(stderr, "roll out a current image") || strings.Contains(stderr, "with the role admin") {
+		t.Errorf("exit status %d, %s", code, stderr)
 	}
 }
 

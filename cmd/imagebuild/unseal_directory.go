@@ -19,8 +19,8 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if name, role := r.Access.Person(); role == operator.Reader {
-		return hints.With(fmt.Errorf("%s is a reader of %s, and not a key holder", name, r.Dir), "name a holder's private key with --identity")
+	if name, role := r.Access.Person(); !role.Includes(operator.Holder) {
+		return hints.With(fmt.Errorf("%s is a %s of %s, and not a key holder", name, role, r.Dir), "name a holder's private key with --identity")
 	}
 	h, err := f.holder(c)
 	if err != nil {

@@ -137,6 +137,16 @@ const (
 	RolloutLogin    = "rollout" // lasts for hours
 )
 
+// Provisioner is the role of a directory's user who logs in to the server with the provisioner's policy. To the operator's
+// API, that user is a reader.
+const Provisioner operator.Role = "provisioner"
+
+// ProvisionerLogins begins the names of the roles with which the provisioners log in.
+const ProvisionerLogins = "strongroom-provisioner-"
+
+// ProvisionerLogin returns the role of one provisioner, as the server spells it.
+func ProvisionerLogin(name string) string { return ProvisionerLogins + strings.ToLower(name) }
+
 // Access is what one person may do with a directory and its cluster.
 type Access interface {
 	// Person returns the name and the role. Only an admin can use the private keys, and log in.

@@ -201,3 +201,18 @@ func (u *up) agentPolicySteps(ctx context.Context, v clusterdir.View) []clusterd
 }
 
 func (p *planner) updateAgentPolicy() []Action { return actions(kindRenew, p.agentPolicy...) }
+
+// provisionerSteps only warns of a failure too. It asks the server even if the directory has never had a provisioner, because
+// a revert takes the record of one away.
+func (u *up) provisionerSteps(ctx context.Context, v clusterdir.View) []clusterdir.Step {
+	if u.lease == nil || !isEstablished(v) {
+		return nil
+	}
+	steps, err := lockout.UpdateProvisioners(ctx, u.Run, v)
+	if err != nil {
+		u.unsealer.sayOnce("warning: cannot tell which provisioners can log in: " + err.Error())
+	}
+	return steps
+}
+
+func (p *planner) updateProvisioners() []Action { return actions(kindAccess, p.provisioners...) }

@@ -32,6 +32,7 @@ type observedState struct {
 	machines               MachinePlan
 	keys, backups, restore []clusterdir.Step
 	agentPolicy            []clusterdir.Step
+	provisioners           []clusterdir.Step
 	keeping                []clusterdir.Step // of the image
 	// otherConfig are the nodes whose node.hcl differs from the directory's.
 	otherConfig []clusterdir.Node
@@ -129,6 +130,7 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 		return f, err
 	}
 	f.agentPolicy = u.agentPolicySteps(ctx, f.view)
+	f.provisioners = u.provisionerSteps(ctx, f.view)
 	f.keeping, err = u.keepingSteps(ctx, f)
 	if err != nil {
 		return f, err

@@ -30,6 +30,7 @@ var phases = []struct {
 	{(*planner).grantAccess, everyMode},
 	{(*planner).lockOut, changing | reviving | replacingKeys},
 	{(*planner).updateAgentPolicy, changing},
+	{(*planner).updateProvisioners, changing},
 	{(*planner).powerOn, changing | reviving | restoring | frozen},
 	{(*planner).bake, changing | reviving | restoring},
 	{(*planner).prepare, changing | restoring},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -178,7 +179,9 @@ func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Nod
 		saved, err = b.holder.Fetch(ctx, kept)
 	}
 	for _, k := range saved {
-		b.sayOnce(fmt.Sprintf("Saved %s in %s.", k, b.holder.Folder))
+		if k.Kind != keyshares.WrappingToken { // A directory has keys/provisioners, so nobody needs that token.
+			b.sayOnce(fmt.Sprintf("Saved %s in %s.", k, b.holder.Folder))
+		}
 	}
 	if err != nil {
 		b.sayOnce("cannot fetch your share yet: " + err.Error())

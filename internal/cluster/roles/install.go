@@ -49,6 +49,11 @@ func (w Wanted) Create(ctx context.Context, api API, mount string) error {
 	}, nil)
 }
 
+// Delete deletes a role. Its tokens stay valid.
+func Delete(ctx context.Context, api API, mount, name string) error {
+	return api(ctx, http.MethodDelete, rolePath(mount, name), nil, nil)
+}
+
 // Setup is what a cluster should have besides the policies and the engine with the lock.
 type Setup struct {
 	Mount string // of the cert auth method

@@ -31,6 +31,7 @@ type Access struct {
 	dir      clusterdir.Directory
 	identity *holder.Identity
 	grant    keys.Grant
+	login    []byte // a provisioner's certificate for the server, with its key
 
 	mu          sync.Mutex
 	certificate []byte    // for the operator's API, with its key
@@ -48,7 +49,7 @@ func Open(dir clusterdir.Directory, identity *holder.Identity) (*Access, error) 
 	}
 	a := &Access{dir: dir, identity: identity, grant: grant}
 	if grant.Role != operator.Admin {
-		a.certificate = content
+		a.certificate, a.login = keys.SplitGrant(content)
 		return a, nil
 	}
 	defer clear(content)

@@ -28,6 +28,10 @@ func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*cl
 	if err := a.requireAdmin("log in"); err != nil {
 		return nil, err
 	}
+	return a.loginAtAny(ctx, v, role)
+}
+
+func (a *Access) loginAtAny(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
 	var failures []error
 	for _, n := range serving(v) {
 		login, err := a.loginAt(ctx, v, n, role)
@@ -36,7 +40,7 @@ func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*cl
 		}
 		hint := "check that firewall.api_clients contains this computer"
 		if vault.StatusCode(err) != 0 {
-			hint = "check this computer's clock; a cluster that up has not started needs the admins' roles: see imagebuild help admin-logins"
+			hint = a.refusalHint()
 		}
 		if proxy.IsNamedIn(err) {
 			hint = "" // The proxy's refusal has its own hint.
@@ -47,6 +51,13 @@ func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*cl
 		return nil, failures[0]
 	}
 	return nil, hints.With(errors.New("cannot log in, because no node serves"), a.dir.Command("status")+" shows why")
+}
+
+func (a *Access) refusalHint() string {
+	if a.grant.Role == clusterdir.Provisioner {
+		return "pull the directory; if the key is still in keys/provisioners, an admin creates its login with " + a.dir.Command("up")
+	}
+	return "check this computer's clock; a cluster that up has not started needs the admins' roles: see imagebuild help admin-logins"
 }
 
 // serving returns the active node first.
@@ -106,19 +117,9 @@ func hosts(v clusterdir.View) []string {
 	return all
 }
 
-// loginCertificate issues the certificate for a role of the server, and saves it with its key.
+// loginCertificate returns the certificate for a role of the server, and saves it with its key.
 func (a *Access) loginCertificate(role string) (_ tls.Certificate, file string, _ error) {
-	domain := node.AdminDomain
-	if role == clusterdir.BreakGlassLogin {
-		domain = node.BreakGlassDomain
-	}
-	root, err := pki.OpenRoot(a.folder())
-	if err != nil {
-		return tls.Certificate{}, "", err
-	}
-	// The common name selects the entity, which a person must not share with a node of the same name.
-	name := strings.ToLower(a.grant.Name)
-	content, err := keys.Issue(root.Signer(), pki.Person{Name: name + "@" + role, Logins: []string{name + "." + domain}}, ownLifetime)
+	content, err := a.loginPair(role)
 	if err != nil {
 		return tls.Certificate{}, "", err
 	}
@@ -128,4 +129,22 @@ func (a *Access) loginCertificate(role string) (_ tls.Certificate, file string, 
 	}
 	certificate, err := tls.X509KeyPair(content, content)
 	return certificate, file, err
+}
+
+// loginPair issues an admin's certificate. A provisioner has only that of the grant.
+func (a *Access) loginPair(role string) ([]byte, error) {
+	if a.grant.Role == clusterdir.Provisioner {
+		return a.login, nil
+	}
+	domain := node.AdminDomain
+	if role == clusterdir.BreakGlassLogin {
+		domain = node.BreakGlassDomain
+	}
+	root, err := pki.OpenRoot(a.folder())
+	if err != nil {
+		return nil, err
+	}
+	// The common name selects the entity, which a person must not share with a node of the same name.
+	name := strings.ToLower(a.grant.Name)
+	return keys.Issue(root.Signer(), pki.Person{Name: name + "@" + role, Logins: []string{name + "." + domain}}, ownLifetime)
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -17,6 +18,9 @@ import (
 
 // BreakGlassVariable names the file that rekey and generate-root take as --login.
 const BreakGlassVariable = "STRONGROOM_BREAK_GLASS"
+
+// noChildToken has Terraform use the login's own token. The audit log would show a child token without the provisioner's name.
+const noChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN=true"
 
 // Shell is the environment for a person's own commands.
 type Shell struct {
@@ -47,6 +51,15 @@ func (a *Access) Shell(ctx context.Context, v clusterdir.View) (s Shell, err err
 	if len(nodes) == 0 {
 		return s, hints.With(errors.New("no node answers, so the shell gets only the context"), a.dir.Command("status")+" shows why")
 	}
+	if a.grant.Role == clusterdir.Provisioner {
+		login, err := a.loginAtAny(ctx, v, clusterdir.ProvisionerLogin(a.grant.Name))
+		if err != nil {
+			return s, err
+		}
+		s.Variables = slices.Concat(s.Variables, login.Environment, []string{noChildToken})
+		s.Note = fmt.Sprintf("You are logged in to %s as the provisioner %s, for 30 minutes.", a.dir, a.grant.Name)
+		return s, nil
+	}
 	if isAdmin && v.Serves() {
 		login, err := a.Login(ctx, v, clusterdir.AdminLogin)
 		if err != nil {
@@ -57,7 +70,7 @@ func (a *Access) Shell(ctx context.Context, v clusterdir.View) (s Shell, err err
 			a.dir, a.grant.Name)
 		return s, nil
 	}
-	s.Note = fmt.Sprintf("You have the context of the %s %s, and no token, because only admins log in this way.", a.grant.Role, a.grant.Name)
+	s.Note = fmt.Sprintf("You have the context of the %s %s, and no token, because only admins and provisioners log in this way.", a.grant.Role, a.grant.Name)
 	if isAdmin {
 		s.Note = "You have the context, and no token, because no node serves. " + a.dir.Command("status") + " shows why."
 	}

@@ -142,7 +142,7 @@ func (e *editor) replaceBackupKey() error {
 	return e.prependAgeKeys(clusterdir.BackupKey, clusterdir.BackupPublicKey, derived...)
 }
 
-// replaceCertificates gives the holders, the readers and Prometheus certificates of the present operators' CA.
+// replaceCertificates gives all users except the admins, and Prometheus, certificates of the present CAs.
 func (e *editor) replaceCertificates() error {
 	for _, granted := range slices.Clone(e.People) {
 		if granted.Role == operator.Admin {

@@ -28,14 +28,14 @@ type grantor struct {
 	*grants
 	key       keyfile.Key
 	operators pki.CA
+	dir       clusterdir.Directory // empty for a [Set], which has no provisioner
 }
 
 // grant records a new grant in place of the person's last one, and returns its file.
 func (g *grantor) grant(p Person) ([]byte, error) {
 	fresh := Grant{Person: p, Context: g.contextFor(p)}
 	old := g.of(p.Name)
-	keepsRights := old.Key == p.Key && byRole(p, old.Person) <= 0
-	if keepsRights {
+	if old.Key == p.Key && keepsRights(old.Role, p.Role) {
 		g.remove(old.Name)
 		fresh.Certificates = slices.DeleteFunc(old.Certificates, certificate.hasExpired)
 	} else {
@@ -56,9 +56,17 @@ func (g *grantor) fill(fresh *Grant) ([]byte, error) {
 		fresh.DirectoryKey = g.key.Recipient()
 		return g.key.Reveal(), nil
 	}
+	if fresh.isJob() {
+		return g.fillJob(fresh)
+	}
+	return g.certify(fresh, fresh.Role, grantLifetime)
+}
+
+// certify returns a certificate for the operator's API with its key, and adds it to the grant.
+func (g *grantor) certify(fresh *Grant, role operator.Role, lifetime time.Duration) ([]byte, error) {
 	// It begins with its CA, so that a node whose clock is far behind accepts it.
 	from := g.operators.Certificate.NotBefore
-	pair, err := issueFrom(g.operators, pki.Person{Name: fresh.Name, Role: fresh.Role}, from, grantLifetime)
+	pair, err := issueFrom(g.operators, pki.Person{Name: fresh.Name, Role: role}, from, lifetime)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +89,7 @@ func issueFrom(ca pki.CA, p pki.Person, from time.Time, lifetime time.Duration) 
 	if err := ca.CheckExpiry(strconv.Quote(ca.Certificate.Subject.CommonName)); err != nil {
 		return nil, err
 	}
-	now := time.Now()
+	now := time.Now().Round(0) // With the monotonic clock, the sum below could exceed the CA's end by nanoseconds.
 	pair, err := ca.Issue(p, from, now.Sub(from)+min(lifetime, ca.Certificate.NotAfter.Sub(now)))
 	return slices.Concat(pair.Certificate, pair.Key), err
 }
@@ -89,12 +97,11 @@ func issueFrom(ca pki.CA, p pki.Person, from time.Time, lifetime time.Duration) 
 // editor changes the grants of an existing directory.
 type editor struct {
 	grantor
-	dir clusterdir.Directory
 }
 
 // edit saves the record last, so that an interrupted change is planned again.
 func edit(dir clusterdir.Directory, change func(*editor) error) (err error) {
-	e := &editor{dir: dir}
+	e := &editor{grantor{dir: dir}}
 	e.grants, err = readGrants(dir)
 	if err != nil {
 		return err

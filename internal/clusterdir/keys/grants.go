@@ -31,6 +31,11 @@ type grants struct {
 	// Directory tells this directory and its copies from others whose cluster has the same name.
 	Directory string  `json:"directory"`
 	People    []Grant `json:"people"`
+	// Jobs is used only in the file, where it lists the fetchers and provisioners apart. Release 0.5.0 keeps this field as it
+	// is, but would refuse their roles among the People, and its holders could not unseal.
+	Jobs []Grant `json:"jobs,omitempty"`
+	// HadProvisioners means that the server may have a provisioner's role, even if none is listed now.
+	HadProvisioners bool `json:"had_provisioners,omitempty"`
 	// Prometheus is zero in a directory of an earlier release.
 	Prometheus prometheusGrant `json:"prometheus,omitzero"`
 	// Withdrawn are the certificates that the nodes should refuse.
@@ -60,6 +65,10 @@ type Grant struct {
 	Context      string        `json:"context"`
 	DirectoryKey string        `json:"directory_key,omitempty"` // the public half of what an admin has got
 	Certificates []certificate `json:"certificates,omitempty"`  // the newest last
+	// CA is the fingerprint of the key that has issued a job's newest certificate.
+	CA string `json:"ca,omitempty"`
+	// Login is a provisioner's certificate for the server, in PEM.
+	Login string `json:"login,omitempty"`
 }
 
 type certificate struct {
@@ -89,6 +98,8 @@ func parseGrants(content []byte) (*grants, error) {
 		return nil, err
 	}
 	g.content = content
+	g.People = append(g.People, g.Jobs...)
+	g.Jobs = nil
 	if !names.IsName(g.Directory) {
 		return nil, errors.New("the name of the directory is invalid")
 	}
@@ -107,7 +118,10 @@ func parseGrants(content []byte) (*grants, error) {
 
 func (g *grants) encode() ([]byte, error) {
 	slices.SortFunc(g.People, func(a, b Grant) int { return strings.Compare(a.Name, b.Name) })
-	return grantsFormat.Encode(*g, g.content)
+	file := *g
+	file.People = slices.DeleteFunc(slices.Clone(g.People), Grant.isJob)
+	file.Jobs = slices.DeleteFunc(slices.Clone(g.People), func(granted Grant) bool { return !granted.isJob() })
+	return grantsFormat.Encode(file, g.content)
 }
 
 // of returns the grant with a name, which is zero if there is none.

@@ -176,7 +176,7 @@ func (s *Set) addPeople(cluster string, listed []Person) error {
 		return err
 	}
 	name := cluster + "-" + strings.ToLower(rand.Text()[:8])
-	g := grantor{&grants{Directory: name}, s.key, operators}
+	g := grantor{grants: &grants{Directory: name}, key: s.key, operators: operators}
 	for _, p := range people {
 		s.Files[p.grantFile()], err = g.grant(p)
 		if err != nil {

@@ -18,7 +18,7 @@ func Move(dir clusterdir.Directory, old *holder.Identity, newKey string) error {
 	if err != nil {
 		return err
 	}
-	e := &editor{grantor: grantor{grants: g}, dir: dir}
+	e := &editor{grantor{grants: g, dir: dir}}
 	newKey = agekey.Bare(newKey)
 	granted, content, err := Identify(dir, old)
 	if err != nil {

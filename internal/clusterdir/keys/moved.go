@@ -45,7 +45,7 @@ func DeclareDestroyed(dir clusterdir.Directory, fingerprints []string) error {
 		return err
 	}
 	g.Destroyed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(g.Destroyed, fingerprints))))
-	return (&editor{grantor: grantor{grants: g}, dir: dir}).save()
+	return (&editor{grantor{grants: g, dir: dir}}).save()
 }
 
 // DestroyTask asks a person to destroy an earlier key. opens is what that key opens, and otherwise is the other remedy.

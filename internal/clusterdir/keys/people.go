@@ -1,7 +1,8 @@
 // Package keys makes the CAs and keys of a cluster's directory, and keeps them encrypted to its people.
 //
 // A person is a file NAME.pub in the folder of a role. The grant beside it, NAME.age, contains the directory key for an
-// admin, and a certificate for the operator's API for anybody else.
+// admin, and a certificate for the operator's API for anybody else. A provisioner's grant also contains a certificate for
+// the server.
 package keys
 
 import (
@@ -30,9 +31,14 @@ type Person struct {
 }
 
 // roles begins with the strongest role.
-var roles = []operator.Role{operator.Admin, operator.Holder, operator.Reader}
+var roles = []operator.Role{operator.Admin, operator.Holder, clusterdir.Provisioner, operator.Fetcher, operator.Reader}
 
 func byRole(a, b Person) int { return slices.Index(roles, a.Role) - slices.Index(roles, b.Role) }
+
+// keepsRights reports whether a user who changes from one role to another may still do all that they could.
+func keepsRights(from, to operator.Role) bool {
+	return from == to || from == operator.Reader || to == operator.Admin
+}
 
 const publicSuffix = ".pub"
 
@@ -111,7 +117,7 @@ func readPerson(path string, role operator.Role) (Person, error) {
 	return Person{name, role, agekey.Bare(key)}, err
 }
 
-// CheckPeople refuses a list in which a name has two keys, a key has two names, or nobody is an admin.
+// CheckPeople refuses a list in which a name has two keys, a key has two names, a job has a second role, or nobody is an admin.
 func CheckPeople(all []Person) error {
 	_, err := distinct(all)
 	return err
@@ -131,6 +137,9 @@ func distinct(all []Person) ([]Person, error) {
 				"use the same key in both places, or another name for the second key")
 		case people[i].Name != p.Name:
 			return nil, hints.With(fmt.Errorf("%s and %s have the same public key", people[i].Name, p.Name), "use one name for each key")
+		case p.isJob() && p.Role != people[i].Role:
+			return nil, hints.With(fmt.Errorf("%s is in %s and in %s, but the key of a %s must open nothing else",
+				p.Name, folderOf(people[i].Role), folderOf(p.Role), p.Role), "delete one of the two files, or make a key for each job")
 		}
 	}
 	if len(people) == 0 || people[0].Role != operator.Admin {

@@ -25,8 +25,8 @@ type planner struct {
 	people    []Person
 	holders   keyshares.Roster
 	recipient string
-	key       *keyfile.Key // nil unless an admin plans
-	caEnd     time.Time    // of the operators' CA that ends first
+	key       *keyfile.Key        // nil unless an admin plans
+	cas       []*x509.Certificate // of the operators
 }
 
 // Plan returns the steps for people who were added, changed or removed, and for certificates that are due. It needs no
@@ -77,11 +77,10 @@ func newPlanner(r *clusterdir.Run) (p *planner, err error) {
 	if err != nil {
 		return nil, err
 	}
-	cas, _, err := pki.ReadCertificates(r.Dir.Path(clusterdir.OperatorCA))
+	p.cas, _, err = pki.ReadCertificates(r.Dir.Path(clusterdir.OperatorCA))
 	if err != nil {
 		return nil, err
 	}
-	p.caEnd = slices.MinFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 	return p, nil
 }
 
@@ -111,6 +110,10 @@ func (p *planner) due(person Person) string {
 		return fmt.Sprintf("Give the admin %s all private keys of the directory.", person)
 	case !isGranted && person.Role == operator.Holder:
 		return fmt.Sprintf("Give %s the certificate of a holder. Only imagebuild rekey gives out key shares.", person)
+	case !isGranted && person.Role == operator.Fetcher:
+		return fmt.Sprintf("Give %s the certificate of a fetcher, which downloads backups and audit logs, and cannot decrypt them.", person)
+	case !isGranted && person.Role == clusterdir.Provisioner:
+		return fmt.Sprintf("Give %s the certificates of a provisioner, which manages secrets engines, auth methods and policies.", person)
 	case !isGranted:
 		return fmt.Sprintf("Give %s the certificate of a reader.", person)
 	case p.needsRenewal(old):
@@ -123,13 +126,17 @@ func (p *planner) needsRenewal(g Grant) bool {
 	if len(g.Certificates) == 0 {
 		return true
 	}
+	if g.isJob() { // An earlier release leaves the jobs out when it replaces the CAs.
+		return !slices.ContainsFunc(p.cas, g.isFrom)
+	}
 	end := g.Certificates[len(g.Certificates)-1].Expires
-	return time.Until(end) < renewalMargin && end.Before(p.caEnd)
+	caEnd := slices.MinFunc(p.cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+	return time.Until(end) < renewalMargin && end.Before(caEnd)
 }
 
 func withdrawal(old Grant) string {
 	title := fmt.Sprintf("Remove the %s %s from the directory.", old.Role, old.Name)
-	if old.Role != operator.Reader {
+	if old.Role.Includes(operator.Holder) {
 		title += " A key share stays valid until imagebuild rekey."
 	}
 	return title

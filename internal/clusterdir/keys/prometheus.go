@@ -69,8 +69,7 @@ func (e *editor) givePrometheus() error {
 // prometheusSteps is empty while a new generation is due, which includes the certificate.
 func (p *planner) prometheusSteps() []clusterdir.Step {
 	_, missing := os.Stat(p.run.Dir.Path(clusterdir.PrometheusKey))
-	cas, _, _ := pki.ReadCertificates(p.run.Dir.Path(clusterdir.OperatorCA)) // newPlanner has reported the error.
-	isAccepted := slices.ContainsFunc(cas, p.Prometheus.isFrom)
+	isAccepted := slices.ContainsFunc(p.cas, p.Prometheus.isFrom)
 	if isAccepted && missing == nil || p.needsGeneration() {
 		return nil
 	}

@@ -107,7 +107,9 @@ func (l *logins) endEarlierKeys(ctx context.Context, ownToken string) error {
 		return err
 	}
 	if len(removals.Changes) > 0 || l.interrupted {
-		if err := l.revokeTokens(ctx, ownToken); err != nil {
+		l.say("All admins have to log in again.") // So do the agents.
+		isEarlier := func(t token) bool { return t.Accessor != ownToken && l.mayBeFormerAdmins(t) }
+		if err := revokeTokens(ctx, l.admin, l.say, isEarlier); err != nil {
 			return fmt.Errorf("revoke the tokens of earlier keys: %w", err)
 		}
 	}

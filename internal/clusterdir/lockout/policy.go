@@ -47,15 +47,14 @@ func UpdateAgentPolicy(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 
 // completeAgentPolicy returns the text that the policy should have, and the paths that it gains.
 func completeAgentPolicy(ctx context.Context, admin *clusterdir.Login, mount string) (text string, added []string, _ error) {
-	var stored struct{ Data struct{ Policy string } }
-	err := admin.Client.Read(ctx, agentPolicyPath, &stored)
-	if vault.IsNotFound(err) { // The agents have a policy of somebody else's.
-		return "", nil, nil
-	}
+	stored, err := readPolicy(ctx, admin, agentPolicyPath)
 	if err != nil {
 		return "", nil, fmt.Errorf("read the policy %s: %w", policies.Agent, err)
 	}
-	text, added = policies.CompleteAgent(stored.Data.Policy, mount)
+	if stored == "" { // The agents have a policy of somebody else's.
+		return "", nil, nil
+	}
+	text, added = policies.CompleteAgent(stored, mount)
 	if len(added) == 0 {
 		return text, nil, nil
 	}
@@ -100,4 +99,14 @@ func logInWithPolicy(ctx context.Context, logIn func(context.Context) (*clusterd
 		return nil, fmt.Errorf("get a token with the policy %s: %w", name, err)
 	}
 	return login, nil
+}
+
+// readPolicy returns "" if there is none.
+func readPolicy(ctx context.Context, admin *clusterdir.Login, path string) (string, error) {
+	var stored struct{ Data struct{ Policy string } }
+	err := admin.Client.Read(ctx, path, &stored)
+	if vault.IsNotFound(err) {
+		return "", nil
+	}
+	return stored.Data.Policy, err
 }

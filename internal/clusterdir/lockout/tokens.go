@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -30,16 +31,16 @@ func OwnAccessor(ctx context.Context, read vault.Reader) (string, error) {
 // mayBeFormerAdmins goes by no name, because the owner of a CA can take any. It spares the tokens of applications.
 func (l *logins) mayBeFormerAdmins(t token) bool {
 	if strings.HasPrefix(t.Path, "auth/token/") {
-		ofPeople := []string{policies.Admin, policies.Rollout, policies.BreakGlass, policies.Prefix + "provisioner", policyName}
+		ofPeople := []string{policies.Admin, policies.Rollout, policies.BreakGlass, policies.Provisioner, policyName}
 		return slices.ContainsFunc(t.Policies, func(policy string) bool { return slices.Contains(ofPeople, policy) })
 	}
 	isItsRole := func(r roles.Role) bool { return r.Name == t.Meta["cert_name"] && l.replacement.Concerns(r) }
 	return t.Path == "auth/"+l.mount+"/login" && slices.ContainsFunc(l.roles.Ours, isItsRole)
 }
 
-// revokeTokens also ends those of the agents and of the other admins, who log in again.
-func (l *logins) revokeTokens(ctx context.Context, spared string) error {
-	api := l.admin.Client
+// revokeTokens ends the tokens that match, with their children. It spares the admin's own.
+func revokeTokens(ctx context.Context, admin *clusterdir.Login, say func(string), matches func(token) bool) error {
+	api := admin.Client
 	own, err := OwnAccessor(ctx, api.Read)
 	if err != nil {
 		return err
@@ -48,12 +49,12 @@ func (l *logins) revokeTokens(ctx context.Context, spared string) error {
 	if err := api.Read(ctx, "auth/token/accessors?list=true", &list); err != nil {
 		return err
 	}
-	l.say(fmt.Sprintf("Checking %d tokens. All admins have to log in again.", len(list.Data.Keys)))
+	say(fmt.Sprintf("Checking %d tokens.", len(list.Data.Keys)))
 	for _, accessor := range list.Data.Keys {
-		if accessor == own || accessor == spared {
+		if accessor == own {
 			continue
 		}
-		if err := l.revokeIfFormerAdmins(ctx, accessor); err != nil {
+		if err := revokeIf(ctx, admin, accessor, matches); err != nil {
 			return err
 		}
 	}
@@ -61,12 +62,12 @@ func (l *logins) revokeTokens(ctx context.Context, spared string) error {
 	return err
 }
 
-func (l *logins) revokeIfFormerAdmins(ctx context.Context, accessor string) error {
+func revokeIf(ctx context.Context, admin *clusterdir.Login, accessor string, matches func(token) bool) error {
 	request := map[string]string{"accessor": accessor}
 	var found struct{ Data token }
-	err := l.admin.Client.Write(ctx, "auth/token/lookup-accessor", request, &found)
-	if err == nil && l.mayBeFormerAdmins(found.Data) {
-		err = l.admin.Client.Write(ctx, "auth/token/revoke-accessor", request, nil)
+	err := admin.Client.Write(ctx, "auth/token/lookup-accessor", request, &found)
+	if err == nil && matches(found.Data) {
+		err = admin.Client.Write(ctx, "auth/token/revoke-accessor", request, nil)
 	}
 	isGone := slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, vault.StatusCode(err))
 	if isGone {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -98,6 +99,10 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 
 // explain recognizes an earlier image, and a host that has today's hostcheck but was hardened by an earlier release.
 func explain(err error) error {
+	if e := operator.ErrorOf(err); e.Code == operator.Forbidden && strings.Contains(e.Message, "requires the role admin") {
+		return hints.With(errors.New("the node runs a release before 0.6.0, which hands out archives only to admins"),
+			"have an admin roll out a current image, which knows the role fetcher")
+	}
 	if code := operator.ErrorOf(err).Code; code != operator.Unknown && code != operator.Unavailable {
 		return err
 	}

@@ -20,7 +20,10 @@ type Person struct {
 	Name   string
 	Role   operator.Role // for the operator's API
 	Logins []string      // DNS names, for the server
+	Pinned bool          // for a role of the server that trusts only this certificate, which then needs no DNS name
 }
+
+func (p Person) isForServer() bool { return len(p.Logins) > 0 || p.Pinned }
 
 // PersonOf returns the holder of a certificate.
 func PersonOf(cert *x509.Certificate) Person {
@@ -44,7 +47,7 @@ func (p Person) check() error {
 			return fmt.Errorf("%q is not a DNS name such as alice.admins.example.net", login)
 		}
 	}
-	if len(p.Logins) == 0 {
+	if !p.isForServer() {
 		if _, err := operator.ParseRole(string(p.Role)); err != nil {
 			return err
 		}
@@ -65,7 +68,7 @@ func (ca CA) Issue(p Person, from time.Time, lifetime time.Duration) (Pair, erro
 	if err != nil {
 		return Pair{}, err
 	}
-	bridges, err := ca.bridges(cert)
+	bridges, err := ca.bridges(p, cert)
 	if err != nil {
 		return Pair{}, err
 	}
@@ -94,7 +97,7 @@ func (ca CA) signPerson(p Person, public crypto.PublicKey, from time.Time, lifet
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
-	if len(p.Logins) == 0 {
+	if !p.isForServer() {
 		template.Subject.OrganizationalUnit = p.Role.Units()
 	}
 	return ca.sign(template, public)

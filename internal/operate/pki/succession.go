@@ -106,9 +106,9 @@ func OpenFile(path string) (CA, error) {
 // bridges returns a certificate from each earlier CA, for a node or a restored server that still trusts only that CA. For
 // a login, it certifies the present CA. The operators' CA allows no CA below it, so there it is a copy of the person's
 // certificate, with the same serial number.
-func (ca CA) bridges(person *x509.Certificate) ([]*x509.Certificate, error) {
-	subject := person
-	if isLogin := len(person.DNSNames) > 0; isLogin {
+func (ca CA) bridges(p Person, issued *x509.Certificate) ([]*x509.Certificate, error) {
+	subject := issued
+	if p.isForServer() {
 		subject = ca.Certificate
 	}
 	var all []*x509.Certificate

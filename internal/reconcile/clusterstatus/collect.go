@@ -56,6 +56,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.offerRestore()
 	c.compare(ctx)
 	c.checkEarlierKeys(ctx)
+	c.checkProvisioners(ctx)
 	c.scan(ctx, feeds)
 	c.requireTaskForGaps()
 	return c.Report

@@ -28,3 +28,16 @@ func (c *collector) checkEarlierKeys(ctx context.Context) {
 		c.Tasks = append(c.Tasks, keys.Tasks(c.run, c.view)...)
 	}
 }
+
+func (c *collector) checkProvisioners(ctx context.Context) {
+	if !c.run.IsAdmin() || !c.view.Serves() || !keys.HadProvisioners(c.run.Dir) {
+		return
+	}
+	steps, err := lockout.UpdateProvisioners(ctx, c.run, c.view)
+	if err != nil {
+		c.cannot("The provisioners' logins cannot be checked", err)
+	}
+	for _, step := range steps {
+		c.ask("An admin must update the provisioners' logins. "+step.Title, c.up())
+	}
+}

@@ -25,7 +25,7 @@ var (
 	keyPatterns = []string{"keys/*.pub", "keys/*/*.pub", "keys/*.pem", "keys/*.crt", "keys/tpm-ca/*", "keys/company-ca/*", "keys/threshold.txt"}
 	// recipientFile matches the files of keys/ whose owners get a secret. The other keys only verify signatures, or reach the
 	// nodes through node.hcl.
-	recipientFile = regexp.MustCompile(`^(admins/|holders/|readers/|directory\.pub$|([^/]+-)?ca\.(pem|crt)$)`)
+	recipientFile = regexp.MustCompile(`^(admins/|holders/|provisioners/|fetchers/|readers/|directory\.pub$|([^/]+-)?ca\.(pem|crt)$)`)
 	// recipientName matches such attributes of node.hcl and of the modules.
 	recipientName  = regexp.MustCompile(`recipients(\[\])?$|[._](age|pgp|ca|provisioner)$|\.key_holders\b`)
 	firstStartName = regexp.MustCompile(`^bootstrap\.|\.(key_holders|provisioner)\b`)
