@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
@@ -140,7 +141,8 @@ func TestFleetAndRolloutReadReportsBesideOtherCredentials(t *testing.T) {
 		n := clusterdir.Node{Node: must.Get(session.Nodes("127.0.0.1"))[0], Status: &operator.NodeStatus{APIAddr: "https://127.0.0.1:1"}}
 		server := must.Get(a.Server(clusterdir.View{Nodes: []clusterdir.Node{n}}))
 		for i, agent := range agents {
-			found := must.Get(fleet.FromAgents(t.Context(), server.Transport, "prod", []fleet.Agent{{Address: agent.String()}}, nil))
+			one := fleet.Cluster{Name: "prod", Size: 1, Agents: []fleet.Agent{{Address: agent.String()}}}
+			found := must.Get(fleet.FromAgents(t.Context(), server.Transport, one, control.Guide{}, nil))
 			if problem := found.Nodes[0].Problem; problem != "" {
 				t.Errorf("fleet of %s, agent %d: %s", person, i, problem)
 			}
