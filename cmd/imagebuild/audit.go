@@ -178,6 +178,7 @@ func (f *auditFlags) writeTable(c *cobra.Command, search auditsearch.Search, out
 			leftOut++
 			return nil
 		}
+		r.Node = commandline.NamesOf(c).Name(r.Node) // In some clouds, a node knows only its id.
 		return table.Add(r)
 	})
 	if err := cmp.Or(err, table.Flush()); err != nil {

@@ -18,6 +18,7 @@ type token struct {
 		CertName           string `json:"cert_name"`
 		CommonName         string `json:"common_name"`
 		Username           string `json:"username"`
+		Email              string `json:"email"`
 		RoleName           string `json:"role_name"`
 		ServiceAccountName string `json:"service_account_name"`
 	} `json:"metadata"`
@@ -73,7 +74,7 @@ func (t *token) person() (name, login string) {
 		}
 	}
 	if method, user, _ := strings.Cut(t.DisplayName, "-"); user != "" && (method == "oidc" || method == "jwt") {
-		return user, method
+		return cmp.Or(meta.Email, meta.Username, user), method // The user's claim is often an opaque id.
 	}
 	return t.DisplayName, t.DisplayName
 }

@@ -51,6 +51,7 @@ func TestPeopleAreNamedAndFound(t *testing.T) {
 		`"auth":{"display_name":"token-rollout-alice","policies":["strongroom-rollout"]}`:                      {"alice token-rollout", "alice", "root"},
 		`"auth":{"display_name":"corp-ldap-bob","metadata":{"username":"b\u006fb"},"entity_id":"e1"}`:          {"bob corp-ldap", "bob e1", "corp"},
 		`"auth":{"display_name":"oidc-carol@example.net","metadata":{"role":"dev"}}`:                           {"carol@example.net oidc", "carol carol@example.net", "dev"},
+		`"auth":{"display_name":"oidc-00u1a2b","metadata":{"email":"dan@example.net"}}`:                        {"dan@example.net oidc", "dan 00u1a2b", ""},
 		`"auth":{"display_name":"sso-carol@example.net"}`:                                                      {"sso-carol@example.net sso-carol@example.net", "carol carol@example.net", ""},
 		`"auth":{"display_name":"approle","metadata":{"role_name":"web","username":"alice"}}`:                  {"web approle", "web", "alice"},
 		`"auth":{"display_name":"token","metadata":{"username":"alice"},"entity_id":"e1"}`:                     {"e1 token", "e1", "alice"},
