@@ -21,6 +21,7 @@ const (
 	Survey   = "survey"  // reads the state of Raft, which a recovery is planned from
 	Recover  = "recover"
 	Reset    = "reset"
+	Stop     = "stop"    // stops the server of a machine that is about to be destroyed
 	Stage    = "stage"   // writes an image to the idle slot
 	Upgrade  = "upgrade" // reboots into the staged image, on trial
 
@@ -59,6 +60,15 @@ const (
 	Record   = "record"   // notes a copy or an admin's rehearsal, and replaces the result beside the rehearsed archive
 
 	LatestStored = "latest-stored" // lists the newest archives in the object stores
+)
+
+// The names of the operations on the audit log.
+const (
+	SealAudit      = "seal-audit"      // puts all entries that the server has written into pieces
+	AuditMonths    = "audit-months"    // lists the months that have pieces, in the outbox or in an object store
+	ListPieces     = "list-pieces"     // lists the pieces of a month
+	DownloadPieces = "download-pieces" // returns pieces, encrypted as they are stored
+	NoteFetched    = "note-fetched"    // notes which pieces of the outbox have a copy
 )
 
 // The names of the operations on the key slots of encrypted partitions.
@@ -126,6 +136,7 @@ func Operations() []Operation {
 		{Survey, Operator, Reads, "control", 2 * time.Minute},
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},
+		{Stop, Admin, Destroys, "control", 5 * time.Minute},
 
 		{SetClock, Admin, Destroys, "control", time.Minute},
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},
@@ -142,6 +153,12 @@ func Operations() []Operation {
 		{Archives, Fetcher, Reads, "archive", 5 * time.Minute},
 		{Download, Fetcher, Reads, "archive", 3 * time.Hour},
 		{Record, Fetcher, Destroys, "archive", 5 * time.Minute},
+
+		{SealAudit, Fetcher, Changes, "archive", 30 * time.Minute},
+		{AuditMonths, Fetcher, Reads, "archive", time.Minute},
+		{ListPieces, Fetcher, Reads, "archive", 5 * time.Minute},
+		{DownloadPieces, Fetcher, Reads, "archive", 3 * time.Hour},
+		{NoteFetched, Fetcher, Changes, "archive", time.Minute},
 	}
 }
 

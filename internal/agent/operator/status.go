@@ -60,6 +60,8 @@ type NodeStatus struct {
 	Binding *binding.Status `json:"binding,omitempty"`
 	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
 	Backups *BackupStatus `json:"backups,omitempty"`
+	// Audit is nil on a node that has never had a snapshot block, and on nodes of earlier releases.
+	Audit *AuditStatus `json:"audit,omitempty"`
 	// Blocked are the server's connections that the firewall has refused lately. Nodes of earlier releases report none.
 	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
 	// Leases is nil except on the active node, and on nodes of earlier releases.

@@ -1,4 +1,4 @@
-// Package backupapi executes the operations on the sinks of backups, in hostcheck-operator-archive@.service. It has the
+// Package backupapi executes the operations on backups and on the audit log, in hostcheck-operator-archive@.service. It has the
 // credentials of the sinks, so a workstation needs none. It never decrypts or deletes an archive.
 package backupapi
 
@@ -85,9 +85,13 @@ func (a Archivist) sinkOf(p messages.DownloadParameters) (snapshot.Sink, error) 
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(sinks, func(s snapshot.Sink) bool { return s.Name() == p.Sink })
+	return sinkNamed(sinks, p.Sink)
+}
+
+func sinkNamed(sinks []snapshot.Sink, name string) (snapshot.Sink, error) {
+	i := slices.IndexFunc(sinks, func(s snapshot.Sink) bool { return s.Name() == name })
 	if i < 0 {
-		return nil, operator.Errorf(operator.Refused, "list the archives again", "node.hcl has no sink %.120q", p.Sink)
+		return nil, operator.Errorf(operator.Refused, "run the command again", "node.hcl has no sink %.120q", name)
 	}
 	return sinks[i], nil
 }

@@ -100,6 +100,7 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Confirm:  worker.Handle(n.confirm),
 		operator.Recover:  worker.Handle(exclusive(n, (*operation).recover)),
 		operator.Reset:    worker.Handle(exclusive(n, (*operation).reset)),
+		operator.Stop:     worker.Handle(exclusive(n, (*operation).stopForGood)),
 		operator.Upgrade:  worker.Handle(n.upgradeOrCancel),
 
 		operator.RequestCertificate: worker.Handle(n.requestCertificate),

@@ -250,6 +250,12 @@ func (o *operation) restart(ctx context.Context, p messages.StopParameters) (str
 	return "restarted " + o.Server.Name, o.cycle(ctx, p, o.start)
 }
 
+// stopForGood ends the audit log of a machine whose destruction the admin's command has already checked. It leaves the
+// gate open, so that a restart or a reboot brings the server back if that destruction is given up.
+func (o *operation) stopForGood(ctx context.Context, _ struct{}) (string, error) {
+	return "stopped " + o.Server.Name, o.stop(ctx)
+}
+
 // notInRecoveryMode keeps an operator from ending the work of an admin and the key holders.
 func (o *operation) notInRecoveryMode() error {
 	if o.has(node.RecoveryModePath) {

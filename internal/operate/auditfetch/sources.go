@@ -1,0 +1,137 @@
+package auditfetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
+	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// Sources are the places in which a search finds the pieces of a cluster.
+type Sources struct {
+	All []Source // the cheapest first
+	// Heads are pieces that are known to have been written.
+	Heads []audittrail.Piece
+	// Keep is for how long the stores keep a piece. It is zero if that is unknown.
+	Keep time.Duration
+	// Warnings are sentences about entries that the sources may lack.
+	Warnings []string
+}
+
+// Statuses are the answers of a cluster's nodes.
+type Statuses = []nodeclient.Outcome[operator.NodeStatus]
+
+// SourcesOf has the nodes seal their entries, and returns their object stores and their outboxes.
+func SourcesOf(ctx context.Context, statuses Statuses) Sources {
+	var s Sources
+	s.AddStoresOf(statuses, nil)
+	s.AddOutboxesOf(ctx, statuses)
+	return s
+}
+
+// AddStoresOf adds each object store through a node that uses it, except for the stores with some names.
+func (s *Sources) AddStoresOf(statuses Statuses, except []string) {
+	for _, store := range storesOf(statuses) {
+		if !slices.Contains(except, store.Sink) {
+			s.All = append(s.All, store)
+		}
+	}
+}
+
+// AddOutboxesOf has the nodes seal their entries, and adds their outboxes and their heads.
+func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
+	for _, o := range statuses {
+		if o.Err != nil {
+			s.Warn("%s cannot be asked, so its latest entries may be missing: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
+		} else if o.Result.Audit == nil {
+			s.Warn("%s hands out no audit log, because %s.", o.Node.Address, WhyNone(o.Result))
+		}
+	}
+	keepers := keepersOf(statuses)
+	for i, sealed := range sealAll(ctx, keepers) {
+		audit := sealed.Result
+		if sealed.Err != nil {
+			s.Warn("The latest entries of %s are missing: %s", sealed.Node.Address, operator.ErrorOf(sealed.Err).Message)
+			audit = *keepers[i].Result.Audit
+		}
+		s.Heads = append(s.Heads, audit.Heads...)
+		s.All = append(s.All, Remote{Node: sealed.Node})
+	}
+}
+
+// Warn adds a warning.
+func (s *Sources) Warn(format string, args ...any) {
+	s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...))
+}
+
+// keepersOf returns the answers of the nodes that have an outbox.
+func keepersOf(statuses Statuses) Statuses {
+	return slices.DeleteFunc(slices.Clone(statuses), func(o nodeclient.Outcome[operator.NodeStatus]) bool {
+		return o.Err != nil || o.Result.Audit == nil
+	})
+}
+
+// sealAll returns the reported status of a node that no longer seals its entries.
+func sealAll(ctx context.Context, keepers Statuses) []nodeclient.Outcome[operator.AuditStatus] {
+	var nodes []*nodeclient.Node
+	for _, o := range keepers {
+		nodes = append(nodes, o.Node)
+	}
+	return nodeclient.Each(ctx, nodes, func(ctx context.Context, n *nodeclient.Node) (operator.AuditStatus, error) {
+		reported := keepers[slices.Index(nodes, n)].Result.Audit
+		if !reported.Sealing {
+			return *reported, nil
+		}
+		return Seal(ctx, n, false)
+	})
+}
+
+// storesOf returns each object store once, behind a node whose uploads work if there is one.
+func storesOf(statuses Statuses) []Remote {
+	var stores []Remote
+	for _, o := range keepersOf(statuses) {
+		for _, store := range o.Result.Audit.Stores {
+			i := slices.IndexFunc(stores, func(known Remote) bool { return known.Sink == store.Name })
+			switch {
+			case i < 0:
+				stores = append(stores, Remote{Node: o.Node, Sink: store.Name})
+			case store.Error == "":
+				stores[i].Node = o.Node
+			}
+		}
+	}
+	return stores
+}
+
+// WhyNone completes "it hands out no audit log, because" for a node whose status has no audit part.
+func WhyNone(status operator.NodeStatus) string {
+	if !status.Image.FeatureLevel.Has(feature.SafeDefaults) {
+		return "its image is from a release before 0.6.0"
+	}
+	return "its node.hcl has no snapshot block"
+}
+
+// FromNodes copies all pieces that the nodes which have answered can reach, with the entries that they have just written.
+func (c *Copier) FromNodes(ctx context.Context, statuses Statuses) error {
+	var errs []error
+	keepers := keepersOf(statuses)
+	// The outboxes come first, because a piece moves from there to a store.
+	for i, sealed := range sealAll(ctx, keepers) {
+		if sealed.Err != nil {
+			errs = append(errs, fmt.Errorf("seal the audit log of %s: %w", sealed.Node.Address, sealed.Err))
+		}
+		_, err := c.FromOutbox(ctx, sealed.Node, keepers[i].Result.Cluster, time.Time{})
+		errs = append(errs, err)
+	}
+	for _, store := range storesOf(statuses) {
+		i := slices.IndexFunc(keepers, func(o nodeclient.Outcome[operator.NodeStatus]) bool { return o.Node == store.Node })
+		errs = append(errs, c.FromStore(ctx, store, keepers[i].Result.Cluster))
+	}
+	return errors.Join(errs...)
+}
