@@ -38,6 +38,8 @@ type Record struct {
 	Restore Restore `json:"restore,omitzero"`
 	// Teardown is set from the first destruction of imagebuild destroy until the cluster is restored, or serves again.
 	Teardown Teardown `json:"teardown,omitzero"`
+	// Audit outlives the cluster, as its audit log does. The cluster gives back only the streams of its present machines.
+	Audit AuditStreams `json:"audit,omitempty"`
 	// Settings are those that were last applied, for the plans of people who cannot ask the cluster.
 	Settings map[string][]string `json:"settings,omitempty"`
 }

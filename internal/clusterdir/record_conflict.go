@@ -34,6 +34,7 @@ func mergeRecords(later, earlier Record) Record {
 	later.Restore = cmp.Or(later.Restore, earlier.Restore)
 	later.Teardown = cmp.Or(later.Teardown, earlier.Teardown)
 	later.Recoveries = later.Recoveries.Merge(earlier.Recoveries)
+	later.Audit = later.Audit.merge(earlier.Audit)
 	if len(later.Location.Nodes) == 0 {
 		later.Location = earlier.Location
 	}

@@ -52,11 +52,13 @@ func (s State) copiesWithout(id string) int {
 type Holdings struct {
 	ShareOwners []string  // the key holders who have not fetched their shares
 	Backup      time.Time // of the disk's newest backup; zero: another place has its backups
+	// UnsavedAudit says why the disk's audit entries could not be copied to another place; nil: they were, or it has none.
+	UnsavedAudit error
 }
 
 // Check is the part of [State.SafeToDestroy] that also applies to a machine without a cluster. The error is a [LossError].
 func (h Holdings) Check() error {
-	if len(h.ShareOwners) == 0 && h.Backup.IsZero() {
+	if len(h.ShareOwners) == 0 && h.Backup.IsZero() && h.UnsavedAudit == nil {
 		return nil
 	}
 	return &LossError{h}
@@ -69,6 +71,9 @@ func (e *LossError) Error() string {
 	if len(e.ShareOwners) > 0 {
 		return hints.Text("it keeps the key shares of "+strings.Join(e.ShareOwners, ", ")+", which the cluster and its backups need",
 			"have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard")
+	}
+	if e.UnsavedAudit != nil {
+		return "its audit entries cannot be saved: " + e.UnsavedAudit.Error()
 	}
 	return hints.Text("it keeps the only copy of the backup from "+e.Backup.UTC().Format(time.RFC3339),
 		"copy its backups with imagebuild snapshot fetch")

@@ -42,6 +42,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkTeardown()
 	if c.State == Destroyed {
 		c.checkRecovery(ctx, shares.Read(r, v))
+		c.checkAudit(ctx)
 		c.adviseAfterTeardown()
 		return c.Report
 	}
@@ -53,6 +54,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)
 	c.adviseAuditRestart(proofs.Evidence(proofs.Required).Enough())
 	c.checkRecovery(ctx, proofs)
+	c.checkAudit(ctx)
 	c.offerRestore()
 	c.compare(ctx)
 	c.checkEarlierKeys(ctx)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
@@ -39,6 +40,7 @@ type Report struct {
 	Backup  Backup    `json:"backup"`
 
 	Recovery Recovery `json:"recovery"`
+	Audit backups.AuditState `json:"audit"`
 	// Starting means that the state is Absent, but that up is running here or has written seeds.
 	Starting bool `json:"starting,omitempty"`
 	// Teardown is set from the beginning of imagebuild destroy until the cluster is restored.

@@ -29,13 +29,14 @@ func (r *Report) Headline() string {
 // Summary returns rows of a topic and a text. The texts may contain what nodes have sent.
 func (r *Report) Summary() [][]string {
 	if r.State == Destroyed {
-		return [][]string{{"Recoverable", r.describeRecovery()}, {"Last backup", r.age(r.Backup.Taken)}}
+		return [][]string{{"Recoverable", r.describeRecovery()}, {"Last backup", r.age(r.Backup.Taken)}, {"Audit log", r.describeAudit()}}
 	}
 	rows := [][]string{
 		{"Quorum", r.Quorum.describe()},
 		{"Recoverable", r.describeRecovery()},
 		{"Last backup", r.age(r.Backup.Taken)},
 		{"Restore test", r.describeRehearsal()},
+		{"Audit log", r.describeAudit()},
 		{"Expires next", r.nextEnding()},
 		{"Vulnerabilities", r.describeVulnerabilities()},
 		{"Directory", r.Directory.describe()},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
@@ -11,6 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
+
+// uploadTime is how long a store may delay a client, which can download the pieces instead.
+const uploadTime = time.Minute
 
 // Outbox keeps the pieces of the node's own audit log.
 type Outbox interface {
@@ -43,7 +47,9 @@ func (a AuditLog) Handlers() worker.Handlers {
 
 func (a AuditLog) seal(ctx context.Context, _ *worker.Call, p messages.SealAuditParameters) (operator.AuditStatus, error) {
 	if p.Upload {
-		if status, err := a.Outbox.Flush(ctx); err == nil {
+		limited, cancel := context.WithTimeout(ctx, uploadTime)
+		defer cancel()
+		if status, err := a.Outbox.Flush(limited); err == nil {
 			return status, nil
 		}
 	}

@@ -1,0 +1,36 @@
+package audittrail
+
+import "context"
+
+// readAhead hides the latency of an object store, and bounds the memory.
+const readAhead = 4
+
+// GetAll calls each for every piece in the given order, with the results of [Store.Get]. An error of each ends it.
+func (s Store) GetAll(ctx context.Context, pieces []Piece, each func(p Piece, content []byte, err error) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		content []byte
+		err     error
+	}
+	var started []chan result // for the piece that is due, and for those after it
+	for i, due := range pieces {
+		for _, p := range pieces[i+len(started) : min(i+readAhead, len(pieces))] {
+			done := make(chan result, 1)
+			started = append(started, done)
+			go func() {
+				content, err := s.Get(ctx, p)
+				done <- result{content, err}
+			}()
+		}
+		got := <-started[0]
+		started = started[1:]
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err := each(due, got.content, got.err); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/removal"
+)
+
+// This file saves the audit logs of machines that are destroyed, and records their streams in the directory.
+
+// AuditSaver returns the means to save audit logs to [CopiesDir].
+func AuditSaver(r *clusterdir.Run) *removal.Audit {
+	return &removal.Audit{Folder: r.Dir.Path(CopiesDir), Risked: r.Options.NoBackup, Override: "run " + r.RepeatWith("--no-backup"),
+		Record: auditRecord{r}, Say: r.Say}
+}
+
+// Doomed describes the machine at a host for [AuditSaver].
+func Doomed(v clusterdir.View, name, host string) removal.Machine {
+	n := v.NodeAt(host)
+	return removal.Machine{Name: name, Host: host, Node: n.Node, Status: n.Status}
+}
+
+type auditRecord struct{ *clusterdir.Run }
+
+func (r auditRecord) end(how string) clusterdir.AuditEnd {
+	person, _ := r.Access.Person()
+	return clusterdir.AuditEnd{How: how, By: person, Time: time.Now().UTC().Truncate(time.Second)}
+}
+
+func (r auditRecord) Saved(host string, heads []audittrail.Piece, place string) error {
+	end := r.end(clusterdir.AuditSaved)
+	end.InFolder = place == r.Dir.Path(CopiesDir)
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+		for _, head := range heads {
+			record.Audit = record.Audit.With(clusterdir.AuditStream{Head: head, Host: host, End: end})
+		}
+	})
+}
+
+func (r auditRecord) Lost(host string) error {
+	isCutOff := func(s clusterdir.AuditStream) bool { return s.Host == host && !s.HasEnded() }
+	record, err := r.Dir.Record()
+	if err != nil || !slices.ContainsFunc(record.Audit, isCutOff) {
+		return err
+	}
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+		for i, s := range record.Audit {
+			if isCutOff(s) {
+				record.Audit[i].End = r.end(clusterdir.AuditLost)
+			}
+		}
+	})
+}
+
+// RecordAuditHeads has the nodes that serve seal their entries, and records their heads. A node that fails is left out,
+// because status reports that.
+func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	seals := func(n clusterdir.Node) bool { return n.Serves() && n.Status.Audit != nil && n.Status.Audit.Sealing }
+	nodes := v.Select(seals)
+	seal := func(ctx context.Context, n *nodeclient.Node) (operator.AuditStatus, error) { return auditfetch.Seal(ctx, n, false) }
+	var news []clusterdir.AuditStream
+	for i, sealed := range nodeclient.Each(ctx, clusterdir.Clients(nodes), seal) {
+		for _, head := range sealed.Result.Heads {
+			news = append(news, clusterdir.AuditStream{Head: head, Host: nodes[i].Host()})
+		}
+	}
+	if len(news) == 0 {
+		return nil
+	}
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Audit = record.Audit.With(news...) })
+}
+
+// CopyAuditFromStores copies the pieces in the cluster's object stores to the copier's folder, and asks no node.
+func CopyAuditFromStores(ctx context.Context, r *clusterdir.Run, copier *auditfetch.Copier) error {
+	all, err := stores.Open(ctx, r)
+	if err != nil {
+		return err
+	}
+	cluster := r.Provider.Cluster().Name
+	var errs []error
+	for _, store := range all {
+		errs = append(errs, copier.FromStore(ctx, audittrail.In(store, cluster), cluster))
+	}
+	return errors.Join(errs...)
+}
