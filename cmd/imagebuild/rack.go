@@ -394,6 +394,10 @@ The disk of another machine, or one with other partitions than those of Strongro
 				return err
 			}
 			e.Name = args[0]
+			e.Audit, err = clusterOf(c).auditSaver(f.opened, "switch the machine off first", func(sentence string) { r.Say("", sentence) })
+			if err != nil {
+				return err
+			}
 			e.Confirm = func(description string) error {
 				return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Record: c.ErrOrStderr()})
 			}

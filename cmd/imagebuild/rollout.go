@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -163,10 +164,31 @@ func (f *rolloutFlags) run(c *cobra.Command, command []string) error {
 	if f.plans(command) {
 		return f.printPlan(c, r)
 	}
+	if err := f.saveAuditLogs(c, r, session); err != nil {
+		return err
+	}
 	if err := f.confirm(c, r, command); err != nil {
 		return err
 	}
 	return r.Apply(c.Context())
+}
+
+// saveAuditLogs has a rollout save the audit log of each machine that it replaces. The session may be nil.
+func (f *rolloutFlags) saveAuditLogs(c *cobra.Command, r *rollout.Rollout, session *nodeclient.Session) error {
+	if f.inPlace.on {
+		return nil
+	}
+	if session == nil {
+		printErrLine(c, "warning: without a context, the audit entries that a machine has not uploaded are lost with it; see imagebuild help audit-copies")
+		return nil
+	}
+	saver, err := clusterOf(c).auditSaver(session, "pass --tolerate "+rollout.LostBackups, r.Print)
+	if err != nil {
+		return err
+	}
+	saver.Risked = slices.Contains(f.tolerate, rollout.LostBackups)
+	r.Audit = removal.MemberAudit{Audit: saver, Session: session}
+	return nil
 }
 
 // plans reports whether the command line only asks for the plan.

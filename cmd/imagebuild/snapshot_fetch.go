@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/restore"
@@ -21,24 +24,27 @@ type fetchFlags struct {
 	format            *string
 
 	asked []*nodeclient.Node // empty if the stores are read directly
+	// copyAudit reads the places in which the archives were listed. It is nil if none could be opened.
+	copyAudit func(*auditfetch.Copier) error
 }
 
 func newSnapshotFetchCommand() *cobra.Command {
 	var f fetchFlags
 	c := &cobra.Command{
 		Use:   "fetch DIRECTORY",
-		Short: "Copy the encrypted backups to this machine",
-		Long: `fetch copies the archives that a directory lacks, with their manifests. It asks all members, which read their own sinks,
-so it requires the role fetcher or admin, but no credentials of a store. An archive appears only when it matches its manifest. The
-command deletes nothing, asks nothing, and prints only what is new, so it suits a daily job. At the end it tells the
-nodes about the newest copy and the latest rehearsal in the directory.
+		Short: "Copy the encrypted backups and the audit log to this machine",
+		Long: `fetch copies the archives that a directory lacks, with their manifests, and the pieces of the audit log. It asks all
+members, which read their own sinks, so it requires the role fetcher or admin but no credentials of a store. A file
+appears only when it matches its checksum. The command deletes nothing, asks nothing, and prints only what is new, so
+it suits a daily job. At the end it tells the nodes what it has copied, and about the latest rehearsal in the directory.
 
 The copies go to FOLDER, or else to DIR/backups.
 
 When the cluster is lost, read its object stores directly: pass --from-store with the cluster's directory, or else
 --node-config with the credentials that "imagebuild snapshot list" describes.
 
-The exit status is 1 if a node, a sink or an archive has failed, or if there is no archive. The rest is still copied.`,
+The exit status is 1 if a node, a sink, an archive or a piece has failed, or if there is no archive. The rest is still
+copied.`,
 		Example: `  imagebuild snapshot fetch prod
   imagebuild snapshot fetch prod --from-store --newest
   imagebuild snapshot fetch /srv/backup --context prod`,
@@ -46,7 +52,7 @@ The exit status is 1 if a node, a sink or an archive has failed, or if there is 
 		RunE: f.run,
 	}
 	f.register(c)
-	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest archive")
+	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest archive, and no audit log")
 	c.Flags().BoolVar(&f.fromStore, "from-store", false, "read the object stores of the cluster's directory, and ask no node")
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "read the object stores of the node.hcl in `FILE`, and ask no node")
 	c.Flags().StringVar(&f.ca, "ca", "", "with --from-store or --node-config, also trust the CA certificates in `FILE`")
@@ -94,8 +100,23 @@ func (f *fetchFlags) run(c *cobra.Command, args []string) error {
 	dir := clusterOf(c).dir
 	directory := argumentOr(args, dir.Path(backups.CopiesDir))
 	offers, unlisted := f.list(c)
-	if len(offers) == 0 && unlisted != nil {
+	if f.copyAudit == nil {
 		return unlisted
+	}
+	fetched, err := f.copyArchives(c, offers, unlisted, directory)
+	audit := &auditfetch.Copier{Folder: directory}
+	if !f.newest {
+		err = errors.Join(err, f.copyAudit(audit))
+	}
+	if err != nil && len(offers) == 0 && audit.Pieces == 0 {
+		return err
+	}
+	return errors.Join(err, f.print(c, directory, fetched, audit))
+}
+
+func (f *fetchFlags) copyArchives(c *cobra.Command, offers backupfetch.Offers, unlisted error, directory string) ([]backupfetch.Copy, error) {
+	if len(offers) == 0 && unlisted != nil {
+		return []backupfetch.Copy{}, unlisted
 	}
 	if f.newest {
 		offers = offers.Newest()
@@ -106,7 +127,7 @@ func (f *fetchFlags) run(c *cobra.Command, args []string) error {
 			printErrLine(c, "warning: "+page.PrintableLines(err.Error()))
 		}
 	}
-	return errors.Join(unlisted, err, f.print(c, directory, fetched))
+	return fetched, errors.Join(unlisted, err)
 }
 
 func (f *fetchFlags) list(c *cobra.Command) (backupfetch.Offers, error) {
@@ -129,6 +150,10 @@ func (f *fetchFlags) inStoresOfDirectory(c *cobra.Command) (backupfetch.Offers, 
 		return nil, err
 	}
 	r.StoreCAs = user.CAs
+	if _, err := stores.Open(c.Context(), r); err != nil {
+		return nil, err
+	}
+	f.copyAudit = func(into *auditfetch.Copier) error { return backups.CopyAuditFromStores(c.Context(), r, into) }
 	return backups.InStores(c.Context(), r)
 }
 
@@ -150,6 +175,7 @@ func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
 	if len(f.asked) == 0 && clusterOf(c).dir != "" {
 		return nil, hints.With(errors.Join(unreachable, errors.New("no node answers")), fromStore)
 	}
+	f.copyAudit = func(into *auditfetch.Copier) error { return into.FromNodes(c.Context(), statuses) }
 	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
 	return offers, errors.Join(unreachable, err)
 }
@@ -163,20 +189,28 @@ func (f *fetchFlags) inStores(c *cobra.Command) (backupfetch.Offers, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.copyAudit = func(into *auditfetch.Copier) error { return into.FromSinks(c.Context(), blocks, user) }
 	return backupfetch.InStores(c.Context(), blocks, user)
 }
 
-func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupfetch.Copy) error {
+func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupfetch.Copy, audit *auditfetch.Copier) error {
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(),
-			map[string]any{"schema": "strongroom.snapshot-fetch/v1", "directory": directory, "archives": fetched})
+			map[string]any{"schema": "strongroom.snapshot-fetch/v1", "directory": directory, "archives": fetched,
+				"audit": map[string]any{"new_pieces": audit.Pieces, "new_bytes": audit.Bytes}})
 	}
 	rows := [][]string{{"ARCHIVE", "SIZE", "FROM"}}
 	for _, added := range backupfetch.New(fetched) {
 		rows = append(rows, []string{added.Manifest.Archive, restore.Size(added.Manifest.Encrypted.Size), added.From})
 	}
-	if len(rows) == 1 {
+	if len(rows) > 1 {
+		if err := printNodeTable(c, c.OutOrStdout(), rows); err != nil {
+			return err
+		}
+	}
+	if audit.Pieces == 0 {
 		return nil
 	}
-	return printNodeTable(c, c.OutOrStdout(), rows)
+	_, err := fmt.Fprintf(c.OutOrStdout(), "Copied %s of the audit log (%s).\n", page.Plural(audit.Pieces, "piece", "pieces"), restore.Size(audit.Bytes))
+	return err
 }

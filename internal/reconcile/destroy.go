@@ -160,10 +160,11 @@ func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 	if hosts := unknownMembers(d.view); len(hosts) > 0 {
 		d.warn("The directory does not describe these members, so any machine that they still have keeps its data: " + strings.Join(hosts, ", "))
 	}
+	d.warnings = append(d.warnings, auditWarnings(d.record, d.view, d.teardown.Machines)...)
 	cluster := d.Provider.Cluster()
-	heading := fmt.Sprintf("This destroys the cluster %s at %s. Its backups and its seal's key are kept.\n", cluster.Name, cluster.Hostname)
+	heading := fmt.Sprintf("This destroys the cluster %s at %s. Its backups, its audit log and its seal's key are kept.\n", cluster.Name, cluster.Hostname)
 	if d.Options.DeleteBackups {
-		heading = fmt.Sprintf("This destroys the cluster %s at %s WITH ITS BACKUPS. Nothing can bring it back.\n", cluster.Name, cluster.Hostname)
+		heading = fmt.Sprintf("This destroys the cluster %s at %s WITH ITS BACKUPS. Nothing can bring it back. Its audit log is kept.\n", cluster.Name, cluster.Hostname)
 	}
 	return &plan{actions: all, changes: heading, warnings: slices.Concat(d.warnings, d.teardown.Warnings)}, nil
 }
@@ -240,6 +241,9 @@ func (d *destroyer) purge() []clusterdir.Step {
 	deletion := clusterdir.Step{
 		Title: "DELETE THE CLUSTER'S BACKUPS and their images in " + d.Dir.Path(backups.CopiesDir) + ", and in any object store of the nodes.",
 		Do: func(ctx context.Context) (err error) {
+			if err := d.keepAuditOfBucket(ctx); err != nil {
+				return err
+			}
 			d.undeleted, err = backups.Delete(ctx, d.Run)
 			if err != nil {
 				return err

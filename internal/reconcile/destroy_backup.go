@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // secure returns the steps that take from the machines all that a restore needs: the key shares, the image and a backup.
@@ -46,6 +48,9 @@ func (d *destroyer) lastBackup() ([]clusterdir.Step, error) {
 		return []clusterdir.Step{{Title: "Take a last backup, copy it to " + copies + ", and check that it could be restored.",
 			Do: func(ctx context.Context) error { return d.unlessRisked(ctx, d.takeLastBackup(ctx)) }}}, nil
 	}
+	if d.hasStoppedServers() {
+		return nil, nil
+	}
 	problem := fmt.Errorf("no last backup can be taken, because %w; %s", obstacle, d.backups.DescribeNewest())
 	if !d.Options.NoBackup {
 		remedy := "bring the cluster back with " + d.Dir.Command("up") + "; to lose whatever that backup lacks, run "
@@ -56,6 +61,15 @@ func (d *destroyer) lastBackup() ([]clusterdir.Step, error) {
 	}
 	d.warn("DATA MAY BE LOST: " + problem.Error() + ".")
 	return nil, nil
+}
+
+// hasStoppedServers reports whether an earlier run has stopped the servers, which it does only after the last backup.
+func (d *destroyer) hasStoppedServers() bool {
+	mayHaveRun := func(m platform.Machine) bool {
+		n := d.view.NodeAt(m.Address)
+		return !d.record.Audit.IsSavedAt(m.Address) || (n.Answers() && !n.Is(operator.ServerDown))
+	}
+	return d.record.Teardown.HasBegun() && !slices.ContainsFunc(d.teardown.Machines, mayHaveRun)
 }
 
 // takeLastBackup requires the evidence that status requires, because only a cluster that still serves can close a gap.

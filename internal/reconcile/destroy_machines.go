@@ -10,12 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // PlanTeardown returns a platform's teardown if its machines are the directory's, and are all that the cluster has. Each step
-// of [platform.Teardown.Destroy] asks the nodes again first, and records that the teardown has begun.
+// of [platform.Teardown.Destroy] asks the nodes again first, records that the teardown has begun, and stops the servers to
+// save their audit logs.
 func PlanTeardown(ctx context.Context, r *clusterdir.Run, v clusterdir.View, cluster Cluster) (platform.Teardown, error) {
 	if err := checkNames(r, v); err != nil {
 		return platform.Teardown{}, err
@@ -27,6 +29,7 @@ func PlanTeardown(ctx context.Context, r *clusterdir.Run, v clusterdir.View, clu
 	if err := checkOwnership(r, v, t.Machines); err != nil {
 		return t, err
 	}
+	audit := backups.AuditSaver(r)
 	for i, step := range t.Destroy {
 		t.Destroy[i].Do = func(ctx context.Context) error {
 			now, err := cluster.Observe(ctx)
@@ -39,7 +42,7 @@ func PlanTeardown(ctx context.Context, r *clusterdir.Run, v clusterdir.View, clu
 			if err := errors.Join(checkNames(r, now), checkOwnership(r, now, t.Machines)); err != nil {
 				return err
 			}
-			if err := recordTeardown(r, false); err != nil {
+			if err := closeAuditLogs(ctx, r, audit, now, t.Machines); err != nil {
 				return err
 			}
 			return step.Do(ctx)

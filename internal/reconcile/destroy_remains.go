@@ -55,6 +55,7 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 	if err != nil {
 		return r, err
 	}
+	d.addAuditLog(ctx, &r, record)
 	if !record.Teardown.Finished {
 		r.add(false, "The directory %s with its keys. Delete it, or start an empty cluster from it.", d.Dir)
 		return r, nil

@@ -25,12 +25,13 @@ type Guard struct {
 	run        *clusterdir.Run
 	cluster    Cluster
 	planned    clusterdir.View // from which the plan was made
+	audit      *removal.Audit
 	hadCluster bool
 	inGroup    bool
 }
 
 // Do carries out the first of the remaining actions of a plan. A destructive one begins only if all destructive ones pass,
-// and if the backups on its machine are saved.
+// and if the backups and the audit entries on its machine are saved.
 func (g *Guard) Do(ctx context.Context, remaining []Action) error {
 	if remaining[0].isDestructive() {
 		if err := g.checkAll(ctx, remaining); err != nil {
@@ -58,6 +59,9 @@ func (g *Guard) checkAll(ctx context.Context, remaining []Action) error {
 	}
 	next := all[0]
 	if err := g.cluster.SaveBackups(ctx, v, v.NodeAt(next.Address)); err != nil {
+		return g.refusal(v, next, err)
+	}
+	if err := g.audit.Save(ctx, doomed(v, next.Machine)); err != nil {
 		return g.refusal(v, next, err)
 	}
 	// A successor or a new machine changes the count, so only the removals that follow each other are added up.
@@ -120,9 +124,17 @@ func (g *Guard) destruction(m platform.Machine, reason platform.Reason) platform
 		if err := g.release(ctx, v, d); err != nil {
 			return g.refusal(v, d, err)
 		}
-		return nil
+		return g.closeAudit(ctx, v, d)
 	}
 	return d
+}
+
+// closeAudit follows the removal of the member, so that stopping its server costs the cluster nothing.
+func (g *Guard) closeAudit(ctx context.Context, v clusterdir.View, d platform.Destruction) error {
+	if err := g.audit.Close(ctx, doomed(v, d.Machine)); err != nil {
+		return fmt.Errorf("%s is no member now, but its machine is kept, because %w", d.Name, err)
+	}
+	return nil
 }
 
 // release checks the disk once more, and removes the member under the cluster's lock for removals.

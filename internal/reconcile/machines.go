@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
@@ -65,7 +67,7 @@ func PlanMachines(ctx context.Context, r *clusterdir.Run, v clusterdir.View, clu
 	}
 	p := &machinePlanner{Run: r, listing: listing, view: v, record: record}
 	p.plan = MachinePlan{Group: listing.Group, Warnings: listing.Warnings}
-	p.plan.Guard = &Guard{run: r, cluster: cluster, planned: v, hadCluster: p.hadCluster(), inGroup: p.isGroup()}
+	p.plan.Guard = &Guard{run: r, cluster: cluster, planned: v, audit: backups.AuditSaver(r), hadCluster: p.hadCluster(), inGroup: p.isGroup()}
 	p.decide()
 	return p.plan, nil
 }
@@ -99,6 +101,9 @@ func (p *machinePlanner) decide() {
 		p.attachGroupCheck()
 	}
 	if p.record.Teardown.IsUnfinished() {
+		if slices.ContainsFunc(p.view.Nodes, func(n clusterdir.Node) bool { return n.Is(operator.ServerDown) }) {
+			p.warn("A teardown stops the servers first. To keep the cluster, start them with " + p.Dir.Command("node restart", "--all"))
+		}
 		p.warn(p.record.Teardown.Author + " has begun to destroy the cluster. To finish that instead, run " + p.Dir.Command("destroy"))
 	}
 	if len(p.plan.PowerOn) > 0 || p.plan.startsMachines() {

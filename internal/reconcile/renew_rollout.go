@@ -11,8 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
@@ -62,7 +64,10 @@ func (u *up) replaceMachines(ctx context.Context, prepare func(context.Context) 
 	if scripts.NodeConfig != "" {
 		files.NodeConfigs = []string{scripts.NodeConfig}
 	}
-	return u.rollOut(ctx, v, files, func(r *rollout.Rollout) { r.ReplaceWith(scripts, u.runScript) })
+	return u.rollOut(ctx, v, files, func(r *rollout.Rollout) {
+		r.ReplaceWith(scripts, u.runScript)
+		r.Audit = removal.MemberAudit{Audit: backups.AuditSaver(u.Run), Session: v.Session, Announced: true}
+	})
 }
 
 func (u *up) runScript(ctx context.Context, argv, variables []string) error {

@@ -42,6 +42,8 @@ type up struct {
 	mayHaveReplaced bool
 	// confirmed is the directory as the last plan that has shown its changes, or applied it, has found it. It may be nil.
 	confirmed *version
+	// hasApplied means that this run has begun to change the cluster to match the directory.
+	hasApplied bool
 	// replaced are the machines whose successors this run has started.
 	replaced []string
 	// restores means that this run has found a restore to do or to finish.
@@ -97,6 +99,9 @@ func (u *up) reconcile(ctx context.Context) (Outcome, error) {
 		return Outcome{}, u.lockOutFailure
 	}
 	u.Progress.Begin("", "Looking for what is left to do.")
+	if err := u.recordAuditHeads(ctx, u.unsealer.lastView()); err != nil {
+		return Outcome{}, err
+	}
 	return u.outcome(ctx, pending)
 }
 
@@ -242,6 +247,9 @@ func (u *up) announced(ctx context.Context, p *plan, i int, do func(context.Cont
 
 func (u *up) do(ctx context.Context, p *plan, i int) error {
 	kind := p.actions[i].Kind
+	if kind.privilege() == apply {
+		u.hasApplied = true
+	}
 	if kind.privilege() < apply || u.lease == nil {
 		return p.guard.Do(ctx, p.actions[i:])
 	}

@@ -27,6 +27,7 @@ func (p *planner) warnings(all []Action) []string {
 	if p.established {
 		warnings = append(warnings, p.lossWarnings(all)...)
 	}
+	warnings = append(warnings, auditWarnings(p.record, p.view, p.losing(all))...)
 	if slices.ContainsFunc(all, func(a Action) bool { return len(a.Stops) > 0 }) {
 		warnings = append(warnings, p.restartWarnings()...)
 	}

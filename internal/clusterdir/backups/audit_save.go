@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/removal"
@@ -21,12 +20,6 @@ import (
 func AuditSaver(r *clusterdir.Run) *removal.Audit {
 	return &removal.Audit{Folder: r.Dir.Path(CopiesDir), Risked: r.Options.NoBackup, Override: "run " + r.RepeatWith("--no-backup"),
 		Record: auditRecord{r}, Say: r.Say}
-}
-
-// Doomed describes the machine at a host for [AuditSaver].
-func Doomed(v clusterdir.View, name, host string) removal.Machine {
-	n := v.NodeAt(host)
-	return removal.Machine{Name: name, Host: host, Node: n.Node, Status: n.Status}
 }
 
 type auditRecord struct{ *clusterdir.Run }
@@ -66,7 +59,9 @@ func (r auditRecord) Lost(host string) error {
 func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 	seals := func(n clusterdir.Node) bool { return n.Serves() && n.Status.Audit != nil && n.Status.Audit.Sealing }
 	nodes := v.Select(seals)
-	seal := func(ctx context.Context, n *nodeclient.Node) (operator.AuditStatus, error) { return auditfetch.Seal(ctx, n, false) }
+	seal := func(ctx context.Context, n *nodeclient.Node) (operator.AuditStatus, error) {
+		return auditfetch.Seal(ctx, n, false)
+	}
 	var news []clusterdir.AuditStream
 	for i, sealed := range nodeclient.Each(ctx, clusterdir.Clients(nodes), seal) {
 		for _, head := range sealed.Result.Heads {
@@ -81,14 +76,12 @@ func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View)
 
 // CopyAuditFromStores copies the pieces in the cluster's object stores to the copier's folder, and asks no node.
 func CopyAuditFromStores(ctx context.Context, r *clusterdir.Run, copier *auditfetch.Copier) error {
-	all, err := stores.Open(ctx, r)
-	if err != nil {
-		return err
-	}
+	var reached auditfetch.Sources
+	_, err := addDirectStores(ctx, r, &reached)
 	cluster := r.Provider.Cluster().Name
-	var errs []error
-	for _, store := range all {
-		errs = append(errs, copier.FromStore(ctx, audittrail.In(store, cluster), cluster))
+	errs := []error{err}
+	for _, store := range reached.All {
+		errs = append(errs, copier.FromStore(ctx, store, cluster))
 	}
 	return errors.Join(errs...)
 }

@@ -41,7 +41,10 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	if err := addAuditStores(ctx, r, v, &s); err != nil {
 		s.Warn("The object store cannot be read: %s", operator.ErrorOf(err).Message)
 	}
-	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Nodes))
+	for _, n := range v.Select(func(n clusterdir.Node) bool { return !n.Answers() }) {
+		s.Warn("%s cannot be asked, so the entries that only it has are absent: %s", n.Name, operator.ErrorOf(n.Err).Message)
+	}
+	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Select(clusterdir.Node.Answers)))
 	return s, ctx.Err()
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -34,6 +35,31 @@ type Copier struct {
 // FromStore copies the pieces of a cluster that the folder lacks. After an error, it has still copied what it could.
 func (c *Copier) FromStore(ctx context.Context, store Source, cluster string) error {
 	return c.copy(ctx, store, cluster, time.Time{}, time.Now().Add(-Recent), func(audittrail.Piece, bool) {})
+}
+
+// FromSinks copies the pieces of all clusters in some object stores.
+func (c *Copier) FromSinks(ctx context.Context, blocks []node.SnapshotSink, user snapshot.User) error {
+	var errs []error
+	for _, block := range blocks {
+		errs = append(errs, c.fromSink(ctx, block, user))
+	}
+	return errors.Join(errs...)
+}
+
+func (c *Copier) fromSink(ctx context.Context, block node.SnapshotSink, user snapshot.User) error {
+	sink, err := user.Open(block)
+	if err != nil {
+		return fmt.Errorf("list the audit log in %s: %w", block.Name(), err)
+	}
+	clusters, err := clustersIn(ctx, sink)
+	if err != nil {
+		return fmt.Errorf("list the audit log in %s: %w", block.Name(), err)
+	}
+	var errs []error
+	for _, cluster := range clusters {
+		errs = append(errs, c.FromStore(ctx, audittrail.In(sink, cluster), cluster))
+	}
+	return errors.Join(errs...)
 }
 
 // FromOutbox copies a node's pieces from the month of since on, and tells the node which of them are safe. It returns
@@ -59,7 +85,9 @@ func (e unlistedError) Unwrap() error { return e.error }
 
 // copy calls note for each piece of the source. Of the files that are there already, it reads only those since checkSince.
 func (c *Copier) copy(ctx context.Context, from Source, cluster string, since, checkSince time.Time, note func(p audittrail.Piece, hasCopy bool)) error {
-	unlisted := func(err error) error { return unlistedError{fmt.Errorf("list the audit log in %s: %w", from.Name(), err)} }
+	unlisted := func(err error) error {
+		return unlistedError{fmt.Errorf("list the audit log in %s: %w", from.Name(), err)}
+	}
 	if !names.IsName(cluster) {
 		return unlisted(fmt.Errorf("%.80q is not the name of a cluster", cluster))
 	}

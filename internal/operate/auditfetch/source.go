@@ -27,7 +27,7 @@ func Local(folder, cluster string) audittrail.Store {
 
 // InFolder returns the pieces of each cluster in a folder of backups.
 func InFolder(ctx context.Context, folder string) ([]Source, error) {
-	clusters, err := ClustersIn(ctx, snapshot.File{Directory: folder})
+	clusters, err := clustersIn(ctx, snapshot.File{Directory: folder})
 	var sources []Source
 	for _, cluster := range clusters {
 		sources = append(sources, Local(folder, cluster))
@@ -35,8 +35,8 @@ func InFolder(ctx context.Context, folder string) ([]Source, error) {
 	return sources, err
 }
 
-// ClustersIn returns the names of the clusters that have pieces in a store of backups.
-func ClustersIn(ctx context.Context, backups snapshot.Sink) ([]string, error) {
+// clustersIn returns the names of the clusters that have pieces in a store of backups.
+func clustersIn(ctx context.Context, backups snapshot.Sink) ([]string, error) {
 	folders, err := backups.Folder(audittrail.Folder).Folders(ctx)
 	clusters := slices.DeleteFunc(folders, func(name string) bool { return !names.IsName(name) })
 	slices.Sort(clusters)

@@ -48,7 +48,7 @@ func (s *Sources) AddStoresOf(statuses Statuses, except []string) {
 func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
 	for _, o := range statuses {
 		if o.Err != nil {
-			s.Warn("%s cannot be asked, so its latest entries may be missing: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
+			s.Warn("%s cannot be asked, so the entries that only it has are absent: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
 		} else if o.Result.Audit == nil {
 			s.Warn("%s hands out no audit log, because %s.", o.Node.Address, WhyNone(o.Result))
 		}

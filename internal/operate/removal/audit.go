@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -46,7 +45,7 @@ type AuditRecord interface {
 }
 
 // Audit saves the audit logs of machines. A command calls [Audit.Save] before it changes anything, and [Audit.Close] when
-// the cluster no longer needs the machine's server, and before the machine goes.
+// the cluster no longer needs the machine's server, and before the machine goes. It is not safe for concurrent use.
 type Audit struct {
 	// Folder gets the pieces that no object store has.
 	Folder string
@@ -56,20 +55,17 @@ type Audit struct {
 	Record   AuditRecord // may be nil
 	Say      func(string)
 
-	mu     sync.Mutex
 	copier auditfetch.Copier
-	// open has the hosts whose nodes have answered, and whose last entries have not been saved.
-	open map[string]bool
+	// closed has an entry for each host whose node has answered. It is true once the last entries are saved.
+	closed map[string]bool
 }
 
 // Save saves the entries so far, while the server may go on. It finds most obstacles, and leaves little to [Audit.Close].
 // The error is a [quorum.LossError].
 func (a *Audit) Save(ctx context.Context, m Machine) error {
-	if !m.HasAuditLog() {
+	if !m.HasAuditLog() || a.staysClosed(m) {
 		return nil
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	a.markOpen(m)
 	isAdmin, err := isAdminOf(ctx, m.Node)
 	switch {
@@ -85,20 +81,23 @@ func (a *Audit) Save(ctx context.Context, m Machine) error {
 // Close stops the server, so that it answers no more requests, and saves the remaining entries. A machine that was
 // unreachable from the beginning passes, because it must remain replaceable. The error is a [quorum.LossError].
 func (a *Audit) Close(ctx context.Context, m Machine) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	_, hasAnswered := a.closed[m.Host]
 	var err error
 	switch {
+	case a.staysClosed(m):
+		return nil
 	case m.HasAuditLog():
 		a.markOpen(m)
 		err = a.close(ctx, m)
-	case m.Status == nil && a.open[m.Host]:
+	case m.Status == nil && hasAnswered:
 		err = hints.With(errors.New("its node no longer answers"), "if it stays unreachable, the same command gives those entries up")
 	case m.Status == nil:
 		return a.recordLost(m)
+	default:
+		return nil
 	}
 	if err == nil {
-		delete(a.open, m.Host)
+		a.closed[m.Host] = true
 		return nil
 	}
 	if err := a.refusal(ctx, m, err); err != nil {
@@ -108,10 +107,20 @@ func (a *Audit) Close(ctx context.Context, m Machine) error {
 }
 
 func (a *Audit) markOpen(m Machine) {
-	if a.open == nil {
-		a.open = map[string]bool{}
+	if a.closed == nil {
+		a.closed = map[string]bool{}
 	}
-	a.open[m.Host] = true
+	a.closed[m.Host] = false
+}
+
+// staysClosed reports whether nothing shows that the server has run since its last entries were saved.
+func (a *Audit) staysClosed(m Machine) bool {
+	isIdle := m.Status == nil || (isStopped(*m.Status) && m.HasAuditLog() && m.Status.Audit.OnlyHereSince.IsZero())
+	return a.closed[m.Host] && isIdle
+}
+
+func isStopped(status operator.NodeStatus) bool {
+	return status.Server.State == operator.ServerDown || status.Server.State == operator.ServerRemoved
 }
 
 func (a *Audit) close(ctx context.Context, m Machine) error {
@@ -122,23 +131,15 @@ func (a *Audit) close(ctx context.Context, m Machine) error {
 	if !isAdmin {
 		return a.awaitUpload(ctx, m)
 	}
-	if err := StopServer(ctx, m); err != nil {
-		return err
+	_, err = nodeclient.Call[messages.Outcome](ctx, m.Node, operator.Stop, nil, nodeclient.Options{Expect: m.Status.Node})
+	if err != nil {
+		return fmt.Errorf("stop the server: %w", err)
 	}
 	audit, place, err := a.secure(ctx, m)
 	if err != nil {
 		return err
 	}
 	return a.finish(m, audit, place)
-}
-
-// StopServer stops a machine's server without asking its cluster. A restart or a reboot brings it back.
-func StopServer(ctx context.Context, m Machine) error {
-	_, err := nodeclient.Call[messages.Outcome](ctx, m.Node, operator.Stop, nil, nodeclient.Options{Expect: m.Status.Node})
-	if err != nil {
-		return fmt.Errorf("stop the server: %w", err)
-	}
-	return nil
 }
 
 // secure returns the node's status when all its entries so far are in a place that outlives it.
@@ -189,7 +190,7 @@ func (a *Audit) awaitUpload(ctx context.Context, m Machine) error {
 		if err != nil {
 			return err
 		}
-		if state := status.Server.State; state != operator.ServerRemoved && state != operator.ServerDown {
+		if !isStopped(status) {
 			return errors.New("its server is still " + status.Server.StateInWords())
 		}
 		if stopped.IsZero() {

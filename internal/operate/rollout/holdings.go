@@ -17,11 +17,41 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
-// In [Target.Tolerate], these allow the destruction of a machine that keeps the only copy of key shares, or of backups.
+// In [Target.Tolerate], these allow the destruction of a machine that keeps the only copy of key shares, or of backups
+// and audit entries.
 const (
 	LostShares  = "shares"
 	LostBackups = "backups"
 )
+
+// AuditSaver saves the audit log of the member with an id. Package removal has the rule.
+type AuditSaver interface {
+	// Save precedes the removal of the member.
+	Save(ctx context.Context, id, host string) error
+	// Close follows it, and stops the server.
+	Close(ctx context.Context, id, host string) error
+}
+
+// saveAudit is a step, because the download may take longer than a wait.
+func (r *run) saveAudit(old Member) step {
+	return func(ctx context.Context) error {
+		if err := r.Audit.Save(ctx, old.ID, old.Host); err != nil {
+			return fmt.Errorf("%s: %w", old.ID, err)
+		}
+		r.savedAudit = old.ID
+		return nil
+	}
+}
+
+func (r *run) closeAudit(ctx context.Context, gone removed) error {
+	if r.Audit == nil || gone.Foreign {
+		return nil
+	}
+	if err := r.Audit.Close(ctx, gone.ID, gone.Host); err != nil {
+		return fmt.Errorf("%s was removed from the cluster, but its machine is kept, because %w", gone.ID, err)
+	}
+	return nil
+}
 
 // maxMetrics is far more than the size of an agent's metrics.
 const maxMetrics = 4 << 20

@@ -66,6 +66,9 @@ func (r *run) decideMachine(ctx context.Context, c Cluster, gone removed) (next 
 
 // runCommand runs Replace for a removed member.
 func (r *run) runCommand(ctx context.Context, gone removed, mayBeGone bool) error {
+	if err := r.closeAudit(ctx, gone); err != nil {
+		return err
+	}
 	if r.Add == nil {
 		if err := r.recordCommand(ctx, gone); err != nil {
 			return fmt.Errorf("%s was removed from the cluster, but its replacement cannot be recorded: %w", gone.ID, err)

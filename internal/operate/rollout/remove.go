@@ -21,6 +21,9 @@ var errStaysActive = hints.With(fmt.Errorf("no other node has stayed active afte
 func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, waitsFor string, err error) {
 	gone := removed{ID: old.ID, Host: old.Host, Foreign: slices.Contains(r.Target.Foreign, old.ID)}
 	gone.Untouched = old.NodeID == ""
+	if r.Audit != nil && !gone.Foreign && r.savedAudit != old.ID {
+		return r.saveAudit(old), "", nil
+	}
 	if gone.Foreign {
 		if !r.proven && len(c.among(r.Target.Foreign)) == 1 {
 			return r.prove(ctx, c, old)

@@ -32,6 +32,8 @@ type Rollout struct {
 	// Add starts a machine from the target image, so that the cluster gets this many members. If it is set, each new node joins before an old one
 	// is removed.
 	Add func(ctx context.Context, members int) error
+	// Audit saves the audit logs of the machines that Replace destroys. It is nil without access to the operator's API.
+	Audit AuditSaver
 	// InPlace gives the members the target image instead of replacing them. It excludes All, Adopt, Replace and Add.
 	InPlace  Slots
 	Timeout  time.Duration // timeout of each wait: for the cluster to be healthy, and for the new node to join and pass
@@ -54,18 +56,19 @@ func New(cluster API, target Target, timeout time.Duration, print func(string)) 
 // run is the state of one call of Apply.
 type run struct {
 	Rollout
-	name      string // in the lock and the record
-	record    record
-	removal   quorum.Removal
-	continues bool   // an earlier run has left a record
-	changed   bool   // this run has asked for a change of the cluster or of a machine
-	removing  string // id of the last member whose removal this run has requested
-	stepDowns int
-	fits      bool     // the target has been compared with the cluster's needs since the last step
-	proven    bool     // a new node has served as the active node
-	warned    bool     // this run has printed a [ConfigWarning]
-	sawBusy   bool     // a node was still running the operation of an earlier run
-	staged    []string // ids of the members on which this run has staged the image
+	name       string // in the lock and the record
+	record     record
+	removal    quorum.Removal
+	continues  bool   // an earlier run has left a record
+	changed    bool   // this run has asked for a change of the cluster or of a machine
+	removing   string // id of the last member whose removal this run has requested
+	savedAudit string // id of the last member that has passed [AuditSaver.Save]
+	stepDowns  int
+	fits       bool     // the target has been compared with the cluster's needs since the last step
+	proven     bool     // a new node has served as the active node
+	warned     bool     // this run has printed a [ConfigWarning]
+	sawBusy    bool     // a node was still running the operation of an earlier run
+	staged     []string // ids of the members on which this run has staged the image
 }
 
 // Apply replaces one node after the other, and stops at the first new one that does not pass. After an error or an interruption another call

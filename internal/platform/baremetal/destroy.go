@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
@@ -24,10 +25,10 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 	case d.Reason == platform.Restore:
 		return p.abandonStep(d)
 	case d.Reason == platform.Replace:
-		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and install it again.", d.Name)
+		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK, and install it again.", d.Name)
 		return p.eraseStep(title, rack.Erasure{Name: d.Name, Replace: true, Keep: d.Keep})
 	}
-	title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and switch it off.", d.Name)
+	title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK, and switch it off.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Keep: d.Keep}, p.former...)
 	step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(d.Name))
 	return step
@@ -39,7 +40,7 @@ func (p *driver) abandonStep(d platform.Destruction) clusterdir.Step {
 	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true})
 	step.Check = inSequence(isIdle, step.Check)
-	step.Do = inSequence(d.Release, isIdle, step.Do)
+	step.Do = inSequence(isIdle, d.Release, isIdle, step.Do) // Release stops the server, which then looks idle.
 	return step
 }
 
@@ -84,6 +85,10 @@ func inSequence(parts ...func(context.Context) error) func(context.Context) erro
 // eraseStep does what imagebuild rack erase or rack replace does.
 func (p *driver) eraseStep(title string, e rack.Erasure, former ...inventory.Machine) clusterdir.Step {
 	e.RisksBackup = p.run.Options.RisksBackup()
+	e.Announced = true
+	if !e.Abandon { // Package reconcile saves the audit log of a machine whose cluster is not asked.
+		e.Audit = backups.AuditSaver(p.run)
+	}
 	e.Confirm = func(description string) error {
 		p.run.Say(description)
 		return nil

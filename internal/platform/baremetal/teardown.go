@@ -38,7 +38,7 @@ func (s provider) PlanTeardown(_ context.Context, r *clusterdir.Run, v clusterdi
 }
 
 func (p *driver) teardownStep(name string, isKnownAsNode bool) clusterdir.Step {
-	title := fmt.Sprintf("ERASE THE DISK of %s with its audit log, and switch it off.", name)
+	title := fmt.Sprintf("ERASE THE DISK of %s, and switch it off.", name)
 	step := p.eraseStep(title, rack.Erasure{Name: name, Abandon: true, RisksShares: true}, p.former...)
 	step.Check = withHint(step.Check, fmt.Sprintf("if %s is gone for good, delete its block in %s, and %s", name, p.Written.Path, p.blockPath(name)))
 	if !isKnownAsNode {

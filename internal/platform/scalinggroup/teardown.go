@@ -89,7 +89,7 @@ func (p *teardown) title() string {
 	if len(p.seen.machines) == 0 {
 		return "Destroy " + rest
 	}
-	return fmt.Sprintf("DESTROY THE MACHINES %s with their disks and audit logs, %s", list(p.seen.machines), rest)
+	return fmt.Sprintf("DESTROY THE MACHINES %s with their disks, %s", list(p.seen.machines), rest)
 }
 
 func (p *teardown) dependentWarnings() []string {

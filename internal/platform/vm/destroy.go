@@ -30,9 +30,9 @@ func destructionTitle(d platform.Destruction) string {
 	case d.Conflicts:
 		return fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", d.Name, d.Address)
 	case d.Surplus:
-		return fmt.Sprintf("Remove %s at %s from the cluster, and GIVE UP ITS DISK with its audit log.", d.Name, d.Address)
+		return fmt.Sprintf("Remove %s at %s from the cluster, and GIVE UP ITS DISK.", d.Name, d.Address)
 	}
-	return fmt.Sprintf("Remove %s from the cluster, and GIVE UP ITS DISK with its audit log.", d.Name)
+	return fmt.Sprintf("Remove %s from the cluster, and GIVE UP ITS DISK.", d.Name)
 }
 
 // present describes the machine that has the address of m now, even if it has no record.

@@ -23,11 +23,11 @@ func (s *Provider) PlanTeardown(ctx context.Context, r *clusterdir.Run, v cluste
 	switch {
 	case len(t.Machines) > 0 && t.Machines[0].Power == platform.Unknown:
 		t.Destroy = []clusterdir.Step{{
-			Title: fmt.Sprintf("Write the hypervisor's commands that DESTROY THE MACHINES of %s, with their disks and audit logs.", names),
+			Title: fmt.Sprintf("Write the hypervisor's commands that DESTROY THE MACHINES of %s, with their disks.", names),
 			Do:    func(ctx context.Context) error { return p.handOverAll(ctx, t.Machines) },
 		}}
 	case len(t.Machines) > 0:
-		t.Destroy = []clusterdir.Step{{Title: fmt.Sprintf("DESTROY THE MACHINES of %s, with their disks and audit logs.", names), Do: p.forgetAll}}
+		t.Destroy = []clusterdir.Step{{Title: fmt.Sprintf("DESTROY THE MACHINES of %s, with their disks.", names), Do: p.forgetAll}}
 	case len(p.known) > 0:
 		t.Destroy = []clusterdir.Step{{Title: "Forget the machines, which are gone or were given up. None of their nodes answers.", Do: p.forgetAll}}
 	}

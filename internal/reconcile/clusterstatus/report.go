@@ -39,8 +39,8 @@ type Report struct {
 	Quorum  *Quorum   `json:"quorum,omitempty"` // nil if no node knows the members
 	Backup  Backup    `json:"backup"`
 
-	Recovery Recovery `json:"recovery"`
-	Audit backups.AuditState `json:"audit"`
+	Recovery Recovery           `json:"recovery"`
+	Audit    backups.AuditState `json:"audit"`
 	// Starting means that the state is Absent, but that up is running here or has written seeds.
 	Starting bool `json:"starting,omitempty"`
 	// Teardown is set from the beginning of imagebuild destroy until the cluster is restored.

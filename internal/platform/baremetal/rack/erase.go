@@ -24,6 +24,10 @@ type Erasure struct {
 	RisksBackup bool
 	// RisksShares erases the machine even if it keeps key shares that nobody has fetched.
 	RisksShares bool
+	// Audit saves the machine's audit log. It is nil if the caller has done that.
+	Audit *removal.Audit
+	// Announced means that a plan has already said which audit entries are lost.
+	Announced bool
 	// Confirm gets a printable description of what will happen, after all checks and before any change.
 	Confirm func(description string) error
 }
@@ -61,11 +65,11 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	}
 	m.trial.erasure = e
 	m.trial.leaving = leaving
-	if err := m.stop(ctx, leaving); err != nil {
-		return err
+	if err := m.stop(ctx, e, leaving); err != nil {
+		return errors.Join(err, m.resumeServer(ctx, e))
 	}
 	if err := s.decommission(ctx, w, leaving); err != nil {
-		return errors.Join(err, s.withdraw(ctx, w))
+		return errors.Join(err, s.withdraw(ctx, w), m.resumeServer(ctx, e))
 	}
 	w, err = s.carryOut(ctx, w)
 	if err != nil || !e.Replace {
@@ -106,6 +110,9 @@ func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*
 		return nil, err
 	}
 	if err := e.Confirm(page.PrintableLines(w.describe(e, leaving))); err != nil {
+		return nil, err
+	}
+	if err := w.saveAudit(ctx, e); err != nil {
 		return nil, err
 	}
 	// The answer may have taken long, so everybody is asked again.
@@ -175,7 +182,7 @@ func (m *machine) assetsFor(ctx context.Context, e Erasure) (*installAssets, err
 
 func (w *installWindow) describe(e Erasure, leaving *memberRemoval) string {
 	m := w.machine
-	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s), including its audit log.\n", m.Disk, m.Name, m.MAC)
+	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s).\n", m.Disk, m.Name, m.MAC)
 	if h := m.hardware; m.BMC != nil {
 		text += fmt.Sprintf("The BMC %s restarts its %s %s with the serial number %q, which is %s.\n", m.BMC.Address,
 			h.Manufacturer, h.Model, h.Serial, strings.ToLower(string(h.Power)))
@@ -194,6 +201,9 @@ func (w *installWindow) describe(e Erasure, leaving *memberRemoval) string {
 	}
 	if leaving != nil && leaving.Keep == 1 {
 		text += "\n" + removal.OneCopyWarning
+	}
+	for _, warning := range m.auditWarnings(e) {
+		text += "\n" + warning
 	}
 	if w.enrolFirst {
 		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."

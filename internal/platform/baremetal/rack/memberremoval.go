@@ -198,19 +198,29 @@ func (r *memberRemoval) canStop(state quorum.State) error {
 	return nil
 }
 
-// stop switches the machine off. leaving is nil unless it is a member.
-func (m *machine) stop(ctx context.Context, leaving *memberRemoval) error {
-	if leaving == nil || m.off() {
-		return m.cutPower(ctx)
+// stop saves the machine's audit log, and switches it off. leaving is nil unless it is a member.
+func (m *machine) stop(ctx context.Context, e Erasure, leaving *memberRemoval) error {
+	if leaving != nil && !m.off() && !leaving.beforeStop {
+		return m.stopMember(ctx, e, leaving)
 	}
-	if leaving.beforeStop {
+	if leaving != nil && !m.off() {
 		if err := leaving.remove(ctx); err != nil {
 			return err
 		}
-		return m.cutPower(ctx)
 	}
+	if err := m.closeAudit(ctx, e, false); err != nil {
+		return err
+	}
+	return m.cutPower(ctx)
+}
+
+// stopMember acts under the cluster's lock.
+func (m *machine) stopMember(ctx context.Context, e Erasure, leaving *memberRemoval) error {
 	var cutErr error
 	cut := func(lock context.Context) error {
+		if err := m.closeAudit(ctx, e, true); err != nil {
+			return err
+		}
 		cutErr = m.cutPowerWhile(ctx, lock) // The BMC's report may take longer than the lock lasts, but not the cut.
 		if errors.Is(cutErr, redfish.ErrLate) {
 			return cutErr // The next attempt asks the cluster again.

@@ -1,0 +1,130 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
+	"github.com/strongroom/strongroom/internal/operate/removal"
+	"github.com/strongroom/strongroom/internal/platform"
+)
+
+// This file keeps the audit log through up and destroy. [removal.Audit] has the rule.
+
+func doomed(v clusterdir.View, m platform.Machine) removal.Machine {
+	n := v.NodeAt(m.Address)
+	return removal.Machine{Name: m.Name, Host: m.Address, Node: n.Node, Status: n.Status}
+}
+
+// auditWarnings says which entries are lost with some machines.
+func auditWarnings(record clusterdir.Record, v clusterdir.View, machines []platform.Machine) []string {
+	if record.ClusterID == "" {
+		return nil
+	}
+	var all []removal.Machine
+	for _, m := range machines {
+		d := doomed(v, m)
+		hasNothingLeft := d.Status == nil && (!m.MayHaveData || record.Audit.IsSavedAt(m.Address))
+		if !hasNothingLeft {
+			all = append(all, d)
+		}
+	}
+	return removal.AuditWarnings(all)
+}
+
+// losing returns the machines whose disks the actions destroy.
+func (p *planner) losing(all []Action) []platform.Machine {
+	var machines []platform.Machine
+	add := func(m platform.Machine) {
+		if !slices.ContainsFunc(machines, func(other platform.Machine) bool { return other.Name == m.Name }) {
+			machines = append(machines, m)
+		}
+	}
+	for _, a := range all {
+		if a.isDestructive() {
+			add(a.Destroys.Machine)
+		}
+		if a.Kind == kindRollout && p.machines.Group != nil {
+			for _, n := range p.view.Select(func(n clusterdir.Node) bool { return slices.Contains(a.Stops, n.Name) }) {
+				add(platform.Machine{Name: n.Name, Address: n.Host(), MayHaveData: true})
+			}
+		}
+	}
+	return machines
+}
+
+// recordAuditHeads follows only a run that has changed the cluster, so that no other run leaves something to commit.
+func (u *up) recordAuditHeads(ctx context.Context, v clusterdir.View) error {
+	if !u.hasApplied || !u.mayWrite() {
+		return nil
+	}
+	return backups.RecordAuditHeads(ctx, u.Run, v)
+}
+
+// closeAuditLogs precedes a teardown. The first pass finds most obstacles while the cluster still serves.
+func closeAuditLogs(ctx context.Context, r *clusterdir.Run, audit *removal.Audit, v clusterdir.View, machines []platform.Machine) error {
+	for _, m := range machines {
+		if err := audit.Save(ctx, doomed(v, m)); err != nil {
+			return fmt.Errorf("%s is untouched, because %w", m.Name, err)
+		}
+	}
+	if err := recordTeardown(r, false); err != nil {
+		return err
+	}
+	for _, m := range machines {
+		if err := audit.Close(ctx, doomed(v, m)); err != nil {
+			return hints.With(fmt.Errorf("%s is not destroyed, because %w", m.Name, err),
+				"to keep the cluster instead, start its servers with "+r.Dir.Command("node restart", "--all"))
+		}
+	}
+	return nil
+}
+
+// keepAuditOfBucket empties a cloud's bucket of the audit log, which only a person deletes, before that bucket is deleted.
+func (d *destroyer) keepAuditOfBucket(ctx context.Context) error {
+	if _, inCloud := d.Provider.(stores.CloudProvider); !inCloud || len(d.teardown.Purge) == 0 {
+		return nil
+	}
+	record, err := d.Dir.Record()
+	if err != nil {
+		return err
+	}
+	copier := &auditfetch.Copier{Folder: d.Dir.Path(backups.CopiesDir)}
+	err = backups.CopyAuditFromStores(ctx, d.Run, copier)
+	if copier.Pieces > 0 {
+		d.Say("Copied the audit log from the bucket to " + copier.Folder + ".")
+	}
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case len(record.Audit) == 0 && copier.Pieces == 0, errors.Is(err, stores.ErrNone): // No node has written a piece there.
+		return nil
+	case d.Options.NoBackup:
+		d.Say("warning: going on although audit entries may be lost: " + inOneLine(err))
+		return nil
+	}
+	return hints.With(fmt.Errorf("the bucket is kept, because its audit log cannot be copied: %w", err),
+		"to lose those entries, run "+d.RepeatWith("--no-backup"))
+}
+
+// addAuditLog lists the places that keep the audit log.
+func (d *destroyer) addAuditLog(ctx context.Context, r *Remains, record clusterdir.Record) {
+	if len(record.Audit) == 0 {
+		return
+	}
+	const yours = " No node expires it any more, and no command deletes it."
+	usersStores, _ := backups.UsersStores(ctx, d.Run) // The other parts of the list go on without them too.
+	for _, store := range usersStores {
+		r.add(true, "The audit log in the folder %s of %s."+yours, audittrail.Folder, store.Name())
+	}
+	if here, _ := auditfetch.InFolder(ctx, d.Dir.Path(backups.CopiesDir)); len(here) > 0 {
+		r.add(false, "The audit log in %s, which needs the directory's backup key."+yours, d.Dir.Path(backups.CopiesDir+"/"+audittrail.Folder))
+	}
+}
