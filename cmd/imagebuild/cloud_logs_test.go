@@ -15,8 +15,8 @@ func TestRootOfEachCloudShipsLogsAndShowsTheLimits(t *testing.T) {
 			logs *clusterdir.LogReceiver
 			want []string
 		}{
-			{false, nil, []string{"egress = [] #", "end after 24h", "takes its audit log", `# extra_config = "server { ui = true }"`}},
-			{true, nil, []string{"extra_config = <<-EOT server { ui = true } EOT", "takes its audit log"}},
+			{false, nil, []string{"egress = [] #", "end after 24h", "also ships it to a receiver", `# extra_config = "server { ui = true }"`}},
+			{true, nil, []string{"extra_config = <<-EOT server { ui = true } EOT", "also ships it to a receiver"}},
 			{false, &clusterdir.LogReceiver{Host: "10.3.0.8", Port: "19532"}, []string{`egress = ["10.3.0.8:19532"]`,
 				`logs { receiver = "https://10.3.0.8:19532" ca = "file:/etc/ssl/certs/ca-certificates.crt" }`}},
 			{false, &clusterdir.LogReceiver{Host: "logs.example.net", Port: "19532", HasPrivateCA: true}, []string{

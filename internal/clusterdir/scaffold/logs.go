@@ -27,15 +27,14 @@ const (
 	usualLogPort  = "19532"
 	journalUpload = "journal-upload"
 	logsGuide     = "imagebuild help logs"
-	lossOfLogs    = "a machine that is replaced takes its audit log with it"
 )
 
 func logQuestions() []clusterdir.Question {
 	return []clusterdir.Question{
 		{Flag: receiverFlag, Optional: true, Check: checkReceiver, Fits: fitsResolvers,
 			Applies: func(s clusterdir.Settings) bool { return !adoptsShipping(s) },
-			Usage:   "`HOST`, HOST:PORT or https URL of the systemd-journal-remote that gets the logs; without one, " + lossOfLogs,
-			Prompt:  "Server with systemd-journal-remote that gets the logs (none: " + lossOfLogs + ")"},
+			Usage:   "`HOST`, HOST:PORT or https URL of the systemd-journal-remote that also gets the logs, such as your SIEM's",
+			Prompt:  "Server with systemd-journal-remote that also gets the logs (none: the audit log goes where the backups go)"},
 		{Flag: receiverCAFlag, Optional: true, Check: checkCertificates,
 			Applies: func(s clusterdir.Settings) bool { return s.Answer(receiverFlag) != "" },
 			Usage:   "`FILE` with the CA of the log receiver, if that is a private CA",
@@ -145,12 +144,4 @@ func (d *draft) addShipping() {
 	d.platform.Image.Parameters = parameters
 	d.platform.Advice = append(d.platform.Advice, fmt.Sprintf("Have the log receiver at %s accept client certificates of the CA in %s. See %s.",
 		receiver.Address(), clusterdir.ClusterCA, logsGuide))
-}
-
-func logWarnings(s clusterdir.Settings) []string {
-	if s.Logs != nil || adoptsShipping(s) {
-		return nil
-	}
-	return []string{"Nothing ships the logs, so " + lossOfLogs + ". For production, name a server with --" + receiverFlag +
-		", or see " + logsGuide + " later."}
 }

@@ -239,5 +239,5 @@ func (d *draft) warnings() []string {
 	if s.Nodes < 3 {
 		all = append(all, "With fewer than three nodes, the cluster stops whenever one of them does.")
 	}
-	return append(all, logWarnings(s)...)
+	return all
 }

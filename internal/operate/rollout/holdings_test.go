@@ -120,3 +120,43 @@ func FuzzParseShareOwners(f *testing.F) {
 		}
 	})
 }
+
+// savingAudit notes its calls for n3 with the changes so far, and fails in one of them.
+type savingAudit struct {
+	*played
+	fails string
+	calls []string
+}
+
+func (a *savingAudit) note(call, id string) error {
+	if id == "n3" {
+		a.calls = append(a.calls, call+" after "+strings.Join(a.changes, ", "))
+	}
+	if call == a.fails {
+		return errors.New("its disk is full")
+	}
+	return nil
+}
+
+func (a *savingAudit) Save(_ context.Context, id, _ string) error  { return a.note("save", id) }
+func (a *savingAudit) Close(_ context.Context, id, _ string) error { return a.note("close", id) }
+
+func TestRolloutClosesTheAuditLogBetweenTheRemovalAndTheCommand(t *testing.T) {
+	for fails, want := range map[string]struct{ failure, changes, calls string }{
+		"nothing": {"", replacesAll, "save after ; close after remove n3"},
+		"save":    {"n3: its disk is full", "", "save after "},
+		"close":   {"its machine is kept", "remove n3", "save after ; close after remove n3"},
+	} {
+		t.Run(fails, func(t *testing.T) {
+			play(t, 3, func(t *testing.T, p *played) {
+				audit := &savingAudit{played: p, fails: fails}
+				r := p.rollout()
+				r.Audit = audit
+				p.expect(r, want.failure, want.changes)
+				if got := strings.Join(audit.calls, "; "); got != want.calls {
+					t.Errorf("got %q, want %q", got, want.calls)
+				}
+			})
+		})
+	}
+}

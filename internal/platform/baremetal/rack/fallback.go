@@ -114,12 +114,16 @@ func (s *server) stopForNextMethod(ctx context.Context, w *installWindow) error 
 		}
 		return s.stopForNextMethod(ctx, w) // The turn may have been long in coming.
 	}
+	erasure := w.trial.erasure
+	if now.node == nil { // Its audit log has ended with the first stop.
+		erasure.Audit = nil
+	}
 	// An installer that called from now on would lose its power, and its successor would count as an imitator.
 	s.dismiss(w.machine)
 	if s.loaded(w) {
 		err = errors.New("it is loading the installer after all")
 	} else {
-		err = now.stop(ctx, leaving)
+		err = now.stop(ctx, erasure, leaving)
 	}
 	if err != nil {
 		s.expect(w)
