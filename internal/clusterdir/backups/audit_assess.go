@@ -127,7 +127,9 @@ func (a *auditAssessor) checkPieces(ctx context.Context) error {
 		a.Place = stored.All[0].Name()
 	}
 	// The assessment of the backups reports a store that fails. A fresh clone cannot know what other computers have.
-	a.Checked = unreached == nil && (hasStore || len(local) > 0 || a.hasSavedHere())
+	nodesUpload := slices.ContainsFunc(a.keepers, func(n clusterdir.Node) bool { return len(n.Status.Audit.Stores) > 0 })
+	isTheCopy := !nodesUpload && (len(local) > 0 || a.hasSavedHere())
+	a.Checked = unreached == nil && (hasStore || isTheCopy)
 	if !a.Checked {
 		return ctx.Err()
 	}

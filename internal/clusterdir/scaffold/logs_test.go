@@ -37,7 +37,7 @@ func TestReceiverWithAPrivateCAReachesTheImageAndTheNodes(t *testing.T) {
 	newUser(t)
 	ca := certtest.NewCA(t, certtest.Today()).PEM
 	put(t, "logs.pem", slices.Concat(ca, certtest.KeyPEM(t, certtest.NewKey(t))))
-	result := must.Get(Init(t.Context(), request(onVM+"log-receiver:logs.example.net:443 log-receiver-ca:logs.pem ui:Y")))
+	must.Get(Init(t.Context(), request(onVM+"log-receiver:logs.example.net:443 log-receiver-ca:logs.pem ui:Y")))
 	requireNoSecret(t)
 	site, seed := openSite(t)
 	c := site.Written.Machines[0].Config
@@ -47,7 +47,7 @@ func TestReceiverWithAPrivateCAReachesTheImageAndTheNodes(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if !bytes.Equal(seed[node.CredentialLogsCA], ca) {
-		t.Errorf("the seed has the CA %q, and the warnings are %q", seed[node.CredentialLogsCA], result.Warnings)
+		t.Errorf("the seed has the CA %q", seed[node.CredentialLogsCA])
 	}
 }
 
@@ -78,7 +78,7 @@ func TestLabCanHaveTheUI(t *testing.T) {
 
 func TestDefaultsAreShownAndTheirCommentsWork(t *testing.T) {
 	newUser(t)
-	if result := must.Get(Init(t.Context(), request(onVM))); !warnsOfLostLogs(result) {
+	if result := must.Get(Init(t.Context(), request(onVM))); strings.Contains(fmt.Sprint(result.Warnings), "audit log") {
 		t.Errorf("the warnings are %q", result.Warnings)
 	}
 	usual := must.Get(bake.Expected("prod")).Parameters
