@@ -59,7 +59,7 @@ func auditRetention(ctx context.Context, r *clusterdir.Run) time.Duration {
 	if block == nil {
 		return 0
 	}
-	return block.KeepFor //TMP
+	return block.KeepAuditFor
 }
 
 // addAuditStores adds the object stores that this computer reaches, and the others behind a node. It returns an error if
