@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"log/slog"
+	"maps"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -17,8 +19,16 @@ import (
 func archiveCommand() *cobra.Command {
 	return workerCommand("archive", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		open := func() (string, []snapshot.Sink, error) { return sinksOfNode(log) }
-		return backupapi.Archivist{Memory: backupapi.Memory{Root: "/"}, Open: open}.Handlers()
+		handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: "/"}, Open: open}.Handlers()
+		audit := backupapi.AuditLog{Outbox: backupapi.NodeOutbox{Client: outbox.Client{Root: "/"}}, Cluster: clusterOfNode, Open: open}
+		maps.Copy(handlers, audit.Handlers())
+		return handlers
 	})
+}
+
+func clusterOfNode() (string, error) {
+	id, err := agent.ReadIdentity(node.IdentityPath)
+	return id.ClusterName, err
 }
 
 func sinksOfNode(log *slog.Logger) (cluster string, sinks []snapshot.Sink, err error) {

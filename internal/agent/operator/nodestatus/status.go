@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -56,7 +57,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	// The files come first. On a slow processor, parsing them would use up the time in which the others must answer.
 	s.Problems = readParts(ctx, &s, []part{
 		{"node.hcl", r.configuration}, {"gate", r.gate}, {"certificate", r.certificate}, {"disks", r.disks},
-		{"slots", r.slots}, {"recoveries", r.recoveries},
+		{"slots", r.slots}, {"recoveries", r.recoveries}, {"audit log", r.auditLog},
 	})
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -171,6 +172,12 @@ func (r Reader) slots(_ context.Context, s *operator.NodeStatus) (err error) {
 
 func (r Reader) recoveries(_ context.Context, s *operator.NodeStatus) (err error) {
 	s.Recoveries, err = leftout.Read(r.path(leftout.Path))
+	return err
+}
+
+func (r Reader) auditLog(_ context.Context, s *operator.NodeStatus) (err error) {
+	id, _ := agent.ReadIdentity(r.path(node.IdentityPath)) // The configuration's part reports the error.
+	s.Audit, err = backupapi.ReadAuditStatus(r.Root, id.Snapshot != nil)
 	return err
 }
 
