@@ -13,6 +13,8 @@ type AuditStream struct {
 	Head audittrail.Piece `json:"head"`
 	Host string           `json:"host"`
 	End  AuditEnd         `json:"end,omitzero"`
+	// Former means that its cluster was deleted with its backups. People may delete its pieces too, so only a search misses them.
+	Former bool `json:"former,omitempty"`
 }
 
 // AuditEnd says how a stream has ended.
@@ -62,12 +64,24 @@ func (all AuditStreams) merge(others AuditStreams) AuditStreams {
 	return all.With(others...).With(ended...)
 }
 
-// IsSavedAt reports whether the last machine at a host has handed out all its entries.
-func (all AuditStreams) IsSavedAt(host string) bool {
+// LastAt returns the stream of the last machine at a host. It is zero if there is none.
+func (all AuditStreams) LastAt(host string) AuditStream {
 	for _, s := range slices.Backward(all) {
 		if s.Host == host {
-			return s.End.How == AuditSaved
+			return s
 		}
 	}
-	return false
+	return AuditStream{}
+}
+
+// IsSavedAt reports whether the last machine at a host has handed out all its entries.
+func (all AuditStreams) IsSavedAt(host string) bool { return all.LastAt(host).End.How == AuditSaved }
+
+// AsFormer returns the streams of a cluster that the directory forgets.
+func (all AuditStreams) AsFormer() AuditStreams {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Former = true
+	}
+	return all
 }

@@ -48,8 +48,9 @@ func AssessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Aud
 	if err != nil {
 		return AuditState{}, err
 	}
-	a := &auditAssessor{run: r, view: v, streams: record.Audit}
-	a.keepers = v.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Audit != nil })
+	a := &auditAssessor{run: r, view: v}
+	a.streams = slices.DeleteFunc(record.Audit, func(s clusterdir.AuditStream) bool { return s.Former })
+	a.keepers = v.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Audit != nil && !n.IsLocked() })
 	a.Kept = len(a.keepers) > 0 || len(a.streams) > 0
 	if !a.Kept {
 		return a.AuditState, nil

@@ -3,7 +3,6 @@ package backups
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -40,18 +39,13 @@ func (r auditRecord) Saved(host string, heads []audittrail.Piece, place string) 
 }
 
 func (r auditRecord) Lost(host string) error {
-	isCutOff := func(s clusterdir.AuditStream) bool { return s.Host == host && !s.HasEnded() }
 	record, err := r.Dir.Record()
-	if err != nil || !slices.ContainsFunc(record.Audit, isCutOff) {
+	stream := record.Audit.LastAt(host)
+	if err != nil || stream.Head.IsZero() || stream.HasEnded() {
 		return err
 	}
-	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
-		for i, s := range record.Audit {
-			if isCutOff(s) {
-				record.Audit[i].End = r.end(clusterdir.AuditLost)
-			}
-		}
-	})
+	stream.End = r.end(clusterdir.AuditLost)
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Audit = record.Audit.With(stream) })
 }
 
 // RecordAuditHeads has the nodes that serve seal their entries, and records their heads. A node that fails is left out,

@@ -106,7 +106,7 @@ func ForgetCluster(dir clusterdir.Directory) error {
 	if err := os.RemoveAll(dir.Path(FounderFile)); err != nil {
 		return err
 	}
-	return dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image, Audit: r.Audit} })
+	return dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image, Audit: r.Audit.AsFormer()} })
 }
 
 // CheckSeed returns an error if a machine that has got its seed would make the first shares for earlier holders. m is from

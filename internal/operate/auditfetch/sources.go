@@ -49,7 +49,7 @@ func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
 	for _, o := range statuses {
 		if o.Err != nil {
 			s.Warn("%s cannot be asked, so the entries that only it has are absent: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
-		} else if o.Result.Audit == nil {
+		} else if !hasOutbox(o.Result) {
 			s.Warn("%s hands out no audit log, because %s.", o.Node.Address, WhyNone(o.Result))
 		}
 	}
@@ -70,10 +70,12 @@ func (s *Sources) Warn(format string, args ...any) {
 	s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...))
 }
 
+func hasOutbox(status operator.NodeStatus) bool { return status.Audit != nil && !status.IsLocked() }
+
 // keepersOf returns the answers of the nodes that have an outbox.
 func keepersOf(statuses Statuses) Statuses {
 	return slices.DeleteFunc(slices.Clone(statuses), func(o nodeclient.Outcome[operator.NodeStatus]) bool {
-		return o.Err != nil || o.Result.Audit == nil
+		return o.Err != nil || !hasOutbox(o.Result)
 	})
 }
 
@@ -109,10 +111,15 @@ func storesOf(statuses Statuses) []Remote {
 	return stores
 }
 
-// WhyNone completes "it hands out no audit log, because" for a node whose status has no audit part.
+// WhyNone completes "it hands out no audit log, because" for a node without an outbox.
 func WhyNone(status operator.NodeStatus) string {
-	if !status.Image.FeatureLevel.Has(feature.SafeDefaults) {
+	switch {
+	case !status.Image.FeatureLevel.Has(feature.SafeDefaults):
 		return "its image is from a release before 0.6.0"
+	case status.IsLocked():
+		return "its disk is locked"
+	case status.ConfigDigest == "":
+		return "it has no valid node.hcl"
 	}
 	return "its node.hcl has no snapshot block"
 }

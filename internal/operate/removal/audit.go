@@ -30,7 +30,7 @@ type Machine struct {
 
 // HasAuditLog reports whether the machine's node has entries to hand out.
 func (m Machine) HasAuditLog() bool {
-	if m.Status == nil || m.Status.Audit == nil {
+	if m.Status == nil || m.Status.Audit == nil || m.Status.IsLocked() {
 		return false
 	}
 	return m.Status.Audit.Sealing || !m.Status.Audit.OnlyHereSince.IsZero()
@@ -78,8 +78,8 @@ func (a *Audit) Save(ctx context.Context, m Machine) error {
 	return a.refusal(ctx, m, err)
 }
 
-// Close stops the server, so that it answers no more requests, and saves the remaining entries. A machine that was
-// unreachable from the beginning passes, because it must remain replaceable. The error is a [quorum.LossError].
+// Close stops the server, so that it answers no more requests, and saves the remaining entries. A machine that
+// [AuditWarnings] names passes, because it must remain replaceable. The error is a [quorum.LossError].
 func (a *Audit) Close(ctx context.Context, m Machine) error {
 	_, hasAnswered := a.closed[m.Host]
 	var err error
@@ -91,10 +91,8 @@ func (a *Audit) Close(ctx context.Context, m Machine) error {
 		err = a.close(ctx, m)
 	case m.Status == nil && hasAnswered:
 		err = hints.With(errors.New("its node no longer answers"), "if it stays unreachable, the same command gives those entries up")
-	case m.Status == nil:
-		return a.recordLost(m)
 	default:
-		return nil
+		return a.recordLost(m)
 	}
 	if err == nil {
 		a.closed[m.Host] = true

@@ -2,7 +2,7 @@ package clusterstatus
 
 import (
 	"context"
-	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -20,8 +20,12 @@ func (c *collector) checkAudit(ctx context.Context) {
 
 func (r *Report) describeAudit() string {
 	a := r.Audit
-	if !a.Kept {
-		return "no node is known to hand it out"
+	hasAnswered := func(n Node) bool { return n.Status != nil }
+	switch {
+	case !a.Kept && slices.ContainsFunc(r.Nodes, hasAnswered):
+		return "stays on the nodes, which cannot hand it out"
+	case !a.Kept:
+		return "unknown"
 	}
 	var parts []string
 	if len(a.LostOn) > 0 {
@@ -33,13 +37,11 @@ func (r *Report) describeAudit() string {
 	if len(a.Damaged) > 0 {
 		parts = append(parts, page.Plural(len(a.Damaged), "DAMAGED PIECE", "DAMAGED PIECES"))
 	}
-	if a.OnlyOnNodesSince.IsZero() {
-		parts = append(parts, "copied to "+a.Place)
-	} else {
-		parts = append(parts, fmt.Sprintf("entries since %s have yet to reach %s", r.age(a.OnlyOnNodesSince), a.Place))
-	}
-	if !a.Checked && a.OnlyOnNodesSince.IsZero() {
-		parts = append(parts, "this computer cannot check those copies")
+	parts = append(parts, "goes to "+a.Place)
+	if !a.OnlyOnNodesSince.IsZero() {
+		parts = append(parts, "the oldest entry that has yet to leave its node is from "+r.age(a.OnlyOnNodesSince))
+	} else if a.Checked && len(parts) == 1 {
+		parts = append(parts, "no piece is missing")
 	}
 	return strings.Join(parts, "; ")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
@@ -17,8 +18,20 @@ type NodeOutbox struct {
 
 // Seal implements [Outbox].
 func (o NodeOutbox) Seal(ctx context.Context) (operator.AuditStatus, error) {
+	if err := o.checkAnswers(ctx); err != nil {
+		return operator.AuditStatus{}, err
+	}
 	s, err := o.Client.Seal(ctx)
 	return auditStatusOf(s), err
+}
+
+// checkAnswers keeps a service that cannot start, as on a locked partition, from holding a client for as long as the
+// sealing of a large log may take.
+func (o NodeOutbox) checkAnswers(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	_, err := o.Client.Status(ctx)
+	return err
 }
 
 // Flush implements [Outbox].
