@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
 )
 
@@ -30,6 +31,8 @@ type auditFlags struct {
 	query        auditsearch.Query
 	routine      bool
 	format       *string
+
+	unasked []auditfetch.Unasked
 }
 
 func newAuditCommand() *cobra.Command {
@@ -136,6 +139,10 @@ func (f *auditFlags) run(c *cobra.Command, args []string) error {
 	if err != nil && !readerHasLeft {
 		return err
 	}
+	if err == nil && summary.Pieces == 0 && summary.Problems == 0 {
+		auditWarning(c, "no store or node has a log of this period")
+	}
+	f.warnOfUnasked(c, summary.Heads)
 	if summary.Problems > 0 {
 		return fmt.Errorf("the result may be incomplete, because of %s above", page.Plural(summary.Problems, "problem", "problems"))
 	}

@@ -1,51 +1,93 @@
 package main
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
-	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
 )
 
-// newSearch opens the key and finds the sources.
+// usualAuditRetention is the default of keep_audit_for, for a search that cannot read node.hcl.
+const usualAuditRetention = 365 * 24 * time.Hour
+
+// newSearch opens the key before it asks any node.
 func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Search, error) {
-	search := auditsearch.Search{Query: f.query, KeptSince: time.Now().AddDate(-1, 0, 0)}
-	dir := clusterOf(c).dir
-	if dir == "" && (len(args) == 0 || flagValue(c, "identity") == "") {
-		return search, &usageError{c.CommandPath(), errors.New("name a cluster's directory, or a folder and the key of a recipient with --identity")}
+	search := auditsearch.Search{Query: f.query}
+	if clusterOf(c).dir == "" && flagValue(c, "identity") == "" {
+		return search, &usageError{c.CommandPath(), errors.New("name a cluster's directory, or else the key of a backups' recipient with --identity")}
 	}
 	var err error
 	search.Identities, err = backupIdentities(c)
 	if err != nil {
 		return search, err
 	}
-	folder := snapshot.File{Directory: argumentOr(args, dir.Path(backups.CopiesDir))}
-	clusters, err := folder.Folder(audittrail.Folder).Folders(c.Context())
-	if err == nil && len(clusters) == 0 {
-		err = hints.With(fmt.Errorf("%s contains no audit log", folder.Directory), "name the folder that imagebuild snapshot fetch has filled")
+	sources, err := f.sources(c, args)
+	for _, warning := range sources.Warnings {
+		auditWarning(c, warning)
 	}
-	for _, cluster := range clusters {
-		search.Sources = append(search.Sources, localPieces{audittrail.In(folder, cluster)})
-	}
+	f.unasked = sources.Unasked
+	search.Sources = sources.All
+	search.Heads = sources.Heads
+	search.Unreadable = sources.Unreadable
+	search.KeptSince = time.Now().Add(-cmp.Or(sources.Keep, usualAuditRetention))
 	return search, err
 }
 
-type localPieces struct{ audittrail.Store }
+func (f *auditFlags) sources(c *cobra.Command, args []string) (sources auditfetch.Sources, err error) {
+	switch {
+	case len(args) > 0:
+		sources.All, err = auditfetch.InFolder(c.Context(), args[0])
+		if err == nil && len(sources.All) == 0 {
+			err = hints.With(fmt.Errorf("%s contains no audit log", args[0]), "name the folder that imagebuild snapshot fetch has filled")
+		}
+		if len(sources.All) > 1 {
+			sources.Warn("%s contains the logs of %d clusters, which are searched together.", args[0], len(sources.All))
+		}
+		return sources, err
+	case clusterOf(c).dir != "":
+		r, err := clusterOf(c).openPlatform()
+		if err != nil {
+			return sources, hints.With(err, "to search only the copies on this computer, also name the folder "+clusterOf(c).dir.Path(backups.CopiesDir))
+		}
+		return backups.AuditSources(c.Context(), r, f.query.Since, f.query.Until)
+	}
+	statuses, err := f.statuses(c)
+	if err != nil {
+		return sources, err
+	}
+	sources = auditfetch.SourcesOf(c.Context(), statuses)
+	if len(sources.All) == 0 {
+		err = hints.With(errors.New("no node hands out an audit log"), "name the folder that imagebuild snapshot fetch has filled")
+	}
+	return sources, err
+}
 
-func (l localPieces) GetAll(ctx context.Context, pieces []audittrail.Piece, each func(audittrail.Piece, []byte, error) error) error {
-	for _, p := range pieces {
-		content, err := l.Get(ctx, p)
-		if err := each(p, content, err); err != nil {
-			return err
+// warnOfUnasked says where the log of each unreachable node ends, unless that is after the period.
+func (f *auditFlags) warnOfUnasked(c *cobra.Command, heads []audittrail.Piece) {
+	names := commandline.NamesOf(c)
+	for _, unasked := range f.unasked {
+		name := names.Name(unasked.Node)
+		var last time.Time
+		for _, head := range heads {
+			if names.Name(head.Node) == name && head.Last.After(last) {
+				last = head.Last
+			}
+		}
+		absent := "the entries that only it has"
+		if !last.IsZero() {
+			absent = "its entries after " + last.Format(time.RFC3339)
+		}
+		if f.query.Until.IsZero() || !last.After(f.query.Until) {
+			auditWarning(c, fmt.Sprintf("%s cannot be asked, so %s are absent: %s", name, absent, unasked.Reason))
 		}
 	}
-	return nil
 }

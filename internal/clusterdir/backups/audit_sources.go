@@ -15,7 +15,7 @@ import (
 )
 
 // AuditSources returns the places that can have entries of a period. A zero time leaves that end open. A place that
-// cannot be reached becomes a warning, and costs a few seconds.
+// cannot be reached is noted in the result, and costs a few seconds.
 func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time) (auditfetch.Sources, error) {
 	record, err := r.Dir.Record()
 	if err != nil {
@@ -39,10 +39,10 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(err).Message)
 	}
 	if err := addAuditStores(ctx, r, v, &s); err != nil {
-		s.Warn("The object store cannot be read: %s", operator.ErrorOf(err).Message)
+		s.Unreadable = fmt.Errorf("cannot read the object store: %w", err)
 	}
 	for _, n := range v.Select(func(n clusterdir.Node) bool { return !n.Answers() }) {
-		s.Warn("%s cannot be asked, so the entries that only it has are absent: %s", n.Name, operator.ErrorOf(n.Err).Message)
+		s.AddUnasked(n.Name, n.Err)
 	}
 	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Select(clusterdir.Node.Answers)))
 	return s, ctx.Err()

@@ -22,6 +22,20 @@ type Sources struct {
 	Keep time.Duration
 	// Warnings are sentences about entries that the sources may lack.
 	Warnings []string
+	Unasked  []Unasked
+	// Unreadable is why an object store is not among the sources.
+	Unreadable error
+}
+
+// Unasked is a node that has not handed out its latest entries.
+type Unasked struct {
+	Node   string // its name or its address
+	Reason string
+}
+
+// AddUnasked notes the failure of a node.
+func (s *Sources) AddUnasked(node string, err error) {
+	s.Unasked = append(s.Unasked, Unasked{node, operator.ErrorOf(err).Message})
 }
 
 // Statuses are the answers of a cluster's nodes.
@@ -48,7 +62,7 @@ func (s *Sources) AddStoresOf(statuses Statuses, except []string) {
 func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
 	for _, o := range statuses {
 		if o.Err != nil {
-			s.Warn("%s cannot be asked, so the entries that only it has are absent: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
+			s.AddUnasked(o.Node.Address, o.Err)
 		} else if !hasOutbox(o.Result) {
 			s.Warn("%s hands out no audit log, because %s.", o.Node.Address, WhyNone(o.Result))
 		}
@@ -57,7 +71,7 @@ func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
 	for i, sealed := range sealAll(ctx, keepers) {
 		audit := sealed.Result
 		if sealed.Err != nil {
-			s.Warn("The latest entries of %s are missing: %s", sealed.Node.Address, operator.ErrorOf(sealed.Err).Message)
+			s.AddUnasked(sealed.Node.Address, sealed.Err)
 			audit = *keepers[i].Result.Audit
 		}
 		s.Heads = append(s.Heads, audit.Heads...)

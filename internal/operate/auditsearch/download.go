@@ -6,11 +6,12 @@ import (
 	"iter"
 
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
 // download reads pieces from one source, many of them with one request.
 type download struct {
-	Source
+	auditfetch.Source
 	coming []audittrail.Piece // what next will return
 	next   func() (file, bool)
 	stop   func()

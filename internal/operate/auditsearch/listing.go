@@ -11,14 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 )
 
-// Source is a place that has pieces.
-type Source interface {
-	Name() string
-	Months(ctx context.Context, since time.Time) ([]string, error)
-	List(ctx context.Context, month string) ([]audittrail.Listed, error)
-	GetAll(ctx context.Context, pieces []audittrail.Piece, each func(p audittrail.Piece, content []byte, err error) error) error
-}
-
 // offer is a piece and the sources that have it, in the order in which they are tried.
 type offer struct {
 	piece   audittrail.Piece

@@ -13,14 +13,16 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
 // Search is a query over the pieces of one cluster.
 type Search struct {
 	Query
-	Sources    []Source           // the cheapest first
-	Heads      []audittrail.Piece // pieces that are known to have been written
-	KeptSince  time.Time          // older pieces may have expired
+	Sources    []auditfetch.Source // the cheapest first
+	Heads      []audittrail.Piece  // pieces that are known to have been written
+	Unreadable error               // why further sources are missing; may be nil
+	KeptSince  time.Time           // older pieces may have expired
 	Identities []age.Identity
 
 	// Problem reports what makes the result incomplete, such as a damaged piece. The search goes on.
@@ -33,8 +35,9 @@ type Search struct {
 
 // Summary is what a search has seen.
 type Summary struct {
-	Pieces   int // that were read
-	Problems int // that were reported
+	Pieces   int                // that were read
+	Problems int                // that were reported
+	Heads    []audittrail.Piece // the newest known piece of each stream
 }
 
 // Lines calls each with every entry that matches, in the order of time. A line has the server's bytes, without a newline.
@@ -52,6 +55,9 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	report := &reporter{onProblem: s.Problem, warn: s.Warn}
+	if s.Unreadable != nil {
+		report.problem(s.Unreadable)
+	}
 	all := listing{report: report}
 	for _, source := range s.Sources {
 		d := &download{Source: source}
@@ -82,7 +88,7 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	for _, gap := range all.chains.Missing(s.Since, s.Until) {
 		s.reportGap(report, gap)
 	}
-	return Summary{Pieces: m.pieces, Problems: report.problems}, ctx.Err()
+	return Summary{Pieces: m.pieces, Problems: report.problems, Heads: all.chains.Heads()}, ctx.Err()
 }
 
 func (s Search) reportGap(report *reporter, gap audittrail.Gap) {

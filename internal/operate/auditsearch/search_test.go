@@ -17,6 +17,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -94,7 +95,7 @@ type trail struct {
 func newTrail(t testing.TB) *trail {
 	tr := &trail{t: t, store: &memory{name: "local"}, identity: must.Get(age.GenerateX25519Identity()), writers: map[string]*audittrail.Writer{}}
 	tr.Search = Search{
-		Sources: []Source{tr.store}, Identities: []age.Identity{tr.identity},
+		Sources: []auditfetch.Source{tr.store}, Identities: []age.Identity{tr.identity},
 		Problem:       func(err error) { tr.problems = append(tr.problems, err.Error()) },
 		Warn:          func(text string) { tr.warnings = append(tr.warnings, text) },
 		BetweenPieces: func() error { return nil },
@@ -274,7 +275,7 @@ func TestBrokenDownloadIsResumedAndADeadSourceIsGivenUp(t *testing.T) {
 	expectReports(t, slices.Concat(tr.problems, tr.warnings))
 
 	dead := &memory{name: "node", pieces: tr.store.pieces, breaksAfter: -1}
-	tr.Sources = []Source{dead, tr.store}
+	tr.Sources = []auditfetch.Source{dead, tr.store}
 	tr.expect("a b c")
 	if dead.requests != maxFailures || len(tr.problems) > 0 {
 		t.Errorf("%d requests, %q", dead.requests, tr.problems)

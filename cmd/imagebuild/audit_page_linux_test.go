@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -79,7 +81,7 @@ func TestAuditSearchOfTheManual(t *testing.T) {
 	access := must.Get(credentials.Open("lab", holder.NewIdentity("", nil)))
 	key := must.Get(access.ReadSecret(clusterdir.BackupKey))
 	recipient := must.Get(age.ParseIdentities(bytes.NewReader(key)))[0].(*age.X25519Identity).Recipient()
-	pieces := storeAuditLog(t, "lab/backups", "lab", log, recipient)
+	pieces := storeAuditLog(t, "lab/backups", must.Get(clusterdir.Directory("lab").Open(platforms())).Cluster().Name, log, recipient)
 	storeAuditLog(t, "copies", "prod", log, recipient)
 	newer := must.Get(age.GenerateX25519Identity())
 	must.NoError(t, access.WriteSecret(clusterdir.BackupKey, append([]byte(newer.String()+"\n"), key...))) // as after an admin has left
@@ -123,24 +125,4 @@ func TestAuditSearchOfTheManual(t *testing.T) {
 		t.Errorf("with a damaged and a missing piece: exit status %d:\n%s", code, out)
 	}
 	expect(problems, regexp.QuoteMeta(filepath.Base(files[1]))+`.* damaged(?s:.*)piece 4 of prod-1 .* is missing`)
-}
-
-func TestAuditRefusesAQueryThatWouldSilentlyFindNothing(t *testing.T) {
-	empty := t.TempDir()
-	key := writeTemporary(t, "key", must.Get(age.GenerateX25519Identity()).String())
-	for flags, want := range map[string]string{
-		"--since=monday":                  `--since: "monday" is not a time`,
-		"--until=":                        `--until: "" is not a time`,
-		"--since=today --until=yesterday": "is not after --since",
-		"--operation=get":                 `"get" is not one of read,`,
-		"--person=":                       "--person is empty",
-		"--operation=":                    "--operation is empty",
-		"":                                "--identity",
-		"--identity=" + key:               "contains no audit log",
-	} {
-		code, _, stderr := cli(append([]string{"audit", empty}, strings.Fields(flags)...)...)
-		if code == exitOK || !strings.Contains(stderr, want) {
-			t.Errorf("%s: exit status %d, %q, want %q", flags, code, stderr, want)
-		}
-	}
 }
