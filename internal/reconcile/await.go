@@ -100,6 +100,17 @@ func nodeReason(v clusterdir.View, n clusterdir.Node) string {
 	return n.Name + ": " + notReadyReason(v, n)
 }
 
+// withoutConnectionErrors is for the time in which an unreachable node may simply be booting.
+func withoutConnectionErrors(v clusterdir.View, reasons []string) []string {
+	brief := slices.Clone(reasons)
+	for _, n := range v.Select(clusterdir.Node.IsUnreachable) {
+		if i := slices.Index(brief, nodeReason(v, n)); i >= 0 {
+			brief[i] = n.Name + ": the node does not answer yet"
+		}
+	}
+	return brief
+}
+
 // notReadyReason also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter. If no
 // node has read it, none counts.
 func notReadyReason(v clusterdir.View, n clusterdir.Node) string {
@@ -187,7 +198,12 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 		if u.isShutOut(v) {
 			return v, u.lacksKeysError()
 		}
-		u.showWait(faults, reasons)
+		isOverdue := time.Since(progressed) > faultInterval
+		if isOverdue {
+			u.showWait(faults, reasons)
+		} else {
+			u.showWait(faults, withoutConnectionErrors(v, reasons))
+		}
 		if err := outage.check(v, faults); err != nil {
 			return v, err
 		}

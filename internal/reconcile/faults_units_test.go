@@ -53,3 +53,12 @@ func TestWaitEndsWhenAllServersKeepFailingAlike(t *testing.T) {
 		}
 	}
 }
+
+func TestBootingNodeIsShownWithoutAnError(t *testing.T) {
+	v := viewOf(silent, operator.ServerSealed)
+	sealed := nodeReason(v, v.Nodes[1])
+	got := withoutConnectionErrors(v, []string{nodeReason(v, v.Nodes[0]), sealed})
+	if got[0] != "a: the node does not answer yet" || got[1] != sealed {
+		t.Errorf("got %q", got)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
 
 // CheckStay returns why waiting would be in vain. It decrypts the share while its holder is still there to allow that.
@@ -65,11 +66,20 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	return last
 }
 
+// isStarting reports whether a node's server is down, as it is during each reboot, and the node knows of no fault.
+func isStarting(s operator.NodeStatus) bool {
+	return s.Server.State == operator.ServerDown && !s.IsLocked() && len(readiness.Causes(&s)) == 0
+}
+
 // reportChanges updates said, which contains the last sentence about each address.
 func (u *Unsealer) reportChanges(targets []*Target, said map[string]string) {
 	for _, t := range targets {
 		sentence := "unsealed"
 		switch {
+		case t.Err != nil && t.Status.NodeID == "" && !nodeclient.MayBeAlive(t.Err):
+			sentence = "waiting: the node does not answer"
+		case t.Err != nil && isStarting(t.Status):
+			sentence = "waiting: the server has not started"
 		case t.Err != nil:
 			sentence = t.Err.Error()
 		case t.Seal.Sealed:

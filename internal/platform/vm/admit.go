@@ -18,7 +18,11 @@ import (
 const pace = 500 * time.Millisecond
 
 func (p *driver) admitStep(awaited ...inventory.Machine) clusterdir.Step {
-	return clusterdir.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(awaited)),
+	title := "Wait for %s, and sign their first certificates."
+	if len(awaited) == 1 {
+		title = "Wait for %s, and sign its first certificate."
+	}
+	return clusterdir.Step{Title: fmt.Sprintf(title, namesOf(awaited)),
 		Do: func(ctx context.Context) error { return p.admitAll(ctx, awaited) }}
 }
 

@@ -54,6 +54,9 @@ func (p *driver) block(m platform.Machine) inventory.Machine {
 
 func (p *driver) createStep(missing ...inventory.Machine) clusterdir.Step {
 	title := "Create the machines of %s, each with its signed node.hcl."
+	if len(missing) == 1 {
+		title = "Create the machine of %s, with its signed node.hcl."
+	}
 	if p.states[missing[0].Address] == platform.Unknown {
 		title = "Write the disk, the volumes with node.hcl and the hypervisor's commands for %s."
 	}
