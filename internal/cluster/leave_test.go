@@ -224,7 +224,11 @@ func TestLoginRefused(t *testing.T) {
 		first := w.add("first").start().answering()
 		first.initialize()
 		second := w.add("second").start().answering()
-		j, seen := second.joiner(second.identity(first), second.withCertificate) // nobody has enabled cert
+		// The method has no role yet, as in the middle of a bootstrap.
+		if err := first.root().Sys().EnableAuthWithOptions("cert", &api.EnableAuthOptions{Type: "cert"}); err != nil {
+			t.Fatal(err)
+		}
+		j, seen := second.joiner(second.identity(first), second.withCertificate)
 		err := j.Once(t.Context())
 		if p.nonVoters {
 			expectRefusal(t, err, ByJoin, false, "never be promoted")

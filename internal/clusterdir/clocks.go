@@ -80,7 +80,7 @@ func (n Node) clockRemedy() string {
 func setClockCommand(dir Directory, nodes []Node) string {
 	var flags []string
 	for _, n := range nodes {
-		flags = append(flags, "--node", n.Address)
+		flags = append(flags, "--node", n.Name)
 	}
 	return dir.Command("node set-clock", flags...)
 }

@@ -52,7 +52,7 @@ func foreignFault(dir Directory, n Node) Fault {
 	if record, _ := dir.Record(); record.ClusterID != "" {
 		f.Problem += fmt.Sprintf(", and %s records %q", dir.Path(RecordFile), record.ClusterID)
 	}
-	reset := dir.Command("node reset", "--abandon", "--node", n.Host())
+	reset := dir.Command("node reset", "--abandon", "--node", n.Name)
 	if n.Status.RefusesServer() {
 		f.Remedy = "somebody has initialised the empty server, so find out who, and destroy its data. " +
 			"If no other machine has the cluster's data, see imagebuild help restore afterwards."

@@ -62,3 +62,16 @@ func TestBootingNodeIsShownWithoutAnError(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestNewMachineIsOfferedNoShareBeforeItsBootstrapHasMadeAny(t *testing.T) {
+	u := newUp(t, "alice")
+	n := viewOf(operator.ServerSealed).Nodes[0]
+	n.Status.Units = []operator.UnitStatus{{Name: operator.BootstrapUnit, State: "active"}}
+	if u.unsealer.makesShares(n) {
+		t.Error("a server that may have restarted gets no share")
+	}
+	u.unsealer.expectEmptyNodes()
+	if !u.unsealer.makesShares(n) {
+		t.Error("a server that no poll has seen empty is offered a share")
+	}
+}

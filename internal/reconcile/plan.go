@@ -20,7 +20,9 @@ type plan struct {
 	// consumesOptions keeps the next round from replacing a machine again.
 	consumesOptions bool
 	isFirstStart    bool
-	stepsDone       int // by the earlier plans of this run
+	// createsAll means that no machine of the cluster exists yet.
+	createsAll bool
+	stepsDone  int // by the earlier plans of this run
 }
 
 func (p *plan) privilege() privilege {

@@ -59,6 +59,8 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 	}
 	made := &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, version: p.version,
 		consumesOptions: m == changing || m == restoring || p.replaces(), isFirstStart: p.isFirstStart(), stepsDone: len(p.done)}
+	hasMachines := len(p.machines.PowerOn) > 0 || slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
+	made.createsAll = made.isFirstStart && p.machines.startsMachines() && !hasMachines
 	made.changes = p.describeChanges(made.privilege() == apply)
 	return made
 }

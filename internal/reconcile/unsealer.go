@@ -22,14 +22,15 @@ type backgroundUnsealer struct {
 	run  *clusterdir.Run
 	said sync.Map
 
-	turn     chan struct{}   // is full while a caller uses the next fields, which may include waiting for nodes
-	view     clusterdir.View // the latest one
-	actedAt  time.Time       // when a share was last fetched or offered
-	holder   *holder.Holder
-	keeper   *shares.Keeper
-	examined map[string]bool // the ids of the secrets on the nodes
-	starts   holder.Starts
-	wasEmpty map[string]bool // the addresses of the nodes that were seen before their servers were initialised
+	turn         chan struct{}   // is full while a caller uses the next fields, which may include waiting for nodes
+	view         clusterdir.View // the latest one
+	actedAt      time.Time       // when a share was last fetched or offered
+	holder       *holder.Holder
+	keeper       *shares.Keeper
+	examined     map[string]bool // the ids of the secrets on the nodes
+	starts       holder.Starts
+	wasEmpty     map[string]bool // the addresses of the nodes that were seen before their servers were initialised
+	allWereEmpty bool
 }
 
 func newBackgroundUnsealer(r *clusterdir.Run) *backgroundUnsealer {
@@ -101,7 +102,15 @@ func (b *backgroundUnsealer) isDue(n clusterdir.Node) bool {
 // makesShares reports whether a node is sealed because its bootstrap has yet to deliver the first shares.
 func (b *backgroundUnsealer) makesShares(n clusterdir.Node) bool {
 	anyShareExists := len(b.examined) > 0 || len(n.Status.Shares.Outstanding) > 0
-	return b.wasEmpty[n.Address] && n.RunsBootstrap() && !anyShareExists
+	wasEmpty := b.allWereEmpty || b.wasEmpty[n.Address]
+	return wasEmpty && n.RunsBootstrap() && !anyShareExists
+}
+
+// expectEmptyNodes precedes the creation of a cluster's first machines, whose servers may be initialised between two polls.
+func (b *backgroundUnsealer) expectEmptyNodes() {
+	b.lock()
+	defer b.unlock()
+	b.allWereEmpty = true
 }
 
 // hasWork reports whether this person has a share to give or to fetch.

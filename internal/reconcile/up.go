@@ -208,6 +208,9 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	}
 	replaces := p.consumesOptions && len(u.Options.Replace) > 0 && u.Options.Restore == ""
 	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun
+	if p.createsAll {
+		u.unsealer.expectEmptyNodes()
+	}
 	stop := u.unsealer.start(ctx)
 	defer stop()
 	stopWatching := u.watchFaults(ctx)

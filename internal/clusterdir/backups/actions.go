@@ -148,7 +148,7 @@ func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) e
 		unseal += " These holders have recently proven such a share: " + strings.Join(proven, ", ") + "."
 	}
 	return &clusterdir.Pending{Tasks: []clusterdir.Task{
-		{Text: unseal, Commands: []string{s.Dir.Command("unseal", "--node", t.Host())}},
+		{Text: unseal, Commands: []string{s.Dir.Command("unseal", "--node", t.Name)}},
 		{Text: "Then run this command again, to do the rest.", Commands: []string{s.Dir.Command("up", "--restore", s.Options.Restore)}},
 	}}
 }

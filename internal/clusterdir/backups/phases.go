@@ -47,7 +47,7 @@ func (s *restorer) run(ctx context.Context) error {
 		}
 		if done[now] {
 			return hints.With(fmt.Errorf("the server of %s has fallen back to an earlier state of the restore", t.Name),
-				s.Dir.Command("node logs", "--node", t.Host())+" shows why, such as a full disk")
+				s.Dir.Command("node logs", "--node", t.Name)+" shows why, such as a full disk")
 		}
 		if err := actions[now](s, ctx, v, t); err != nil {
 			return err

@@ -167,7 +167,7 @@ func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
 }
 
 func (s *restorer) resetCommand(n clusterdir.Node) string {
-	return s.Dir.Command("node reset", "--abandon", "--node", n.Host())
+	return s.Dir.Command("node reset", "--abandon", "--node", n.Name)
 }
 
 func (s *restorer) mayHaveData(ctx context.Context, n clusterdir.Node) bool {

@@ -167,7 +167,7 @@ func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 	up := dir.Command("up")
 	switch {
 	case state.settings.Failing:
-		ask("The last backup has failed for at least one sink.", dir.Command("node logs", "--node", state.active.Host(), "hostcheck-snapshot"))
+		ask("The last backup has failed for at least one sink.", dir.Command("node logs", "--node", state.active.Name, "hostcheck-snapshot"))
 	case state.taken.At.IsZero():
 		ask("No node knows of a backup, so an admin should take one.", up)
 	case state.needsBackup():

@@ -66,9 +66,10 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	return last
 }
 
-// isStarting reports whether a node's server is down, as it is during each reboot, and the node knows of no fault.
+// isStarting reports whether a node's server is down or has yet to join, as after each boot, and the node knows of no fault.
 func isStarting(s operator.NodeStatus) bool {
-	return s.Server.State == operator.ServerDown && !s.IsLocked() && len(readiness.Causes(&s)) == 0
+	isEarly := s.Server.State == operator.ServerDown || s.Server.State == operator.ServerUninitialized
+	return isEarly && !s.IsLocked() && len(readiness.Causes(&s)) == 0
 }
 
 // reportChanges updates said, which contains the last sentence about each address.
@@ -79,7 +80,7 @@ func (u *Unsealer) reportChanges(targets []*Target, said map[string]string) {
 		case t.Err != nil && t.Status.NodeID == "" && !nodeclient.MayBeAlive(t.Err):
 			sentence = "waiting: the node does not answer"
 		case t.Err != nil && isStarting(t.Status):
-			sentence = "waiting: the server has not started"
+			sentence = "waiting: the server is not ready for a share"
 		case t.Err != nil:
 			sentence = t.Err.Error()
 		case t.Seal.Sealed:

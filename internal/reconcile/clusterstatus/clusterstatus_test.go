@@ -59,10 +59,6 @@ type reader struct{ clusterdir.Access }
 
 func (reader) Person() (string, operator.Role) { return "rita", operator.Reader }
 
-func (reader) Environment(bool) ([]string, error) {
-	return []string{nodeclient.ContextVariable + "=prod-rita"}, nil
-}
-
 var directoryFiles = sync.OnceValue(func() map[string][]byte {
 	people := []keys.Person{{Name: "alice", Role: operator.Admin, Key: publicKey("alice")}}
 	for name := range personalKeys {
@@ -210,7 +206,7 @@ var situations = []struct {
 		for _, n := range c.Nodes[1:] {
 			n.Status.Verdict = &operator.Verification{Verdict: "fail", Failing: []string{"swap-off"}}
 		}
-	}, Serving, 1, []string{"On b, c,", "swap-off", "--node 192.0.2.2:9811", "--context prod-rita"}},
+	}, Serving, 1, []string{"On b, c,", "swap-off", "--node b --lines 100"}},
 	{"old backup", func(c *cluster) {
 		c.replaceBackup(snapshottest.Backup{Age: 3 * expiry.Day})
 		for _, n := range c.Nodes {

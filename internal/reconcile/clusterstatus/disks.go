@@ -43,7 +43,7 @@ func (c *collector) checkRecoveryKeys(ctx context.Context) {
 		case err != nil:
 			reason, _ := hints.Split(err.Error())
 			c.lacks(recoveryKeyGap, "the recovery key of "+n.Name+" cannot be checked")
-			c.ask(fmt.Sprintf("The recovery key of %s cannot be checked: %s.", n.Name, reason), c.run.Dir.Command("node logs", "--node", n.Host()))
+			c.ask(fmt.Sprintf("The recovery key of %s cannot be checked: %s.", n.Name, reason), c.run.Dir.Command("node logs", "--node", n.Name))
 		}
 	}
 }

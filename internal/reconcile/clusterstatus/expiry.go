@@ -25,7 +25,7 @@ func (c *collector) checkExpiry() {
 	}
 	for _, e := range l.Entries {
 		if e.State == expiry.Unknown && !e.Expected && c.State == Serving {
-			c.ask(fmt.Sprintf("No end date is known for %s on %s: %s.", e.Name, l.Where(e), e.Unknown), c.withContext("node", "status", "--expiry"))
+			c.ask(fmt.Sprintf("No end date is known for %s on %s: %s.", e.Name, l.Where(e), e.Unknown), c.run.Dir.Command("node status", "--expiry"))
 		}
 		if !e.Expires.IsZero() {
 			c.Expiry = append(c.Expiry, Ending{e.Entry, e.Nodes})

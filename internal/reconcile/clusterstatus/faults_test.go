@@ -76,7 +76,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		"node ahead": {func(c *cluster) {
 			c.Nodes[1].Status.Time = time.Now().Add(tenDays)
 			c.Nodes[1].Status.Clock = &timekeeper.State{}
-		}, "On b, the clock is 10 days ahead.*set-clock .* --node 192.0.2.2", "clock shows|computer's clock first"},
+		}, "On b, the clock is 10 days ahead.*set-clock .* --node b", "clock shows|computer's clock first"},
 		"node refuses for its clock": {func(c *cluster) {
 			c.silence(1)
 			c.Nodes[1].Err = &nodeclient.ClockError{Offset: -tenDays, Refusal: operator.Errorf(operator.Unauthenticated, "", "refused")}

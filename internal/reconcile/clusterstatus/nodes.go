@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -13,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func (c *collector) checkNodes(ctx context.Context) {
@@ -124,7 +122,7 @@ func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	}
 	for _, finding := range order {
 		nodes := affected[finding]
-		c.ask(fmt.Sprintf("On %s, %s.", clusterdir.List(nodes), finding), c.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
+		c.ask(fmt.Sprintf("On %s, %s.", clusterdir.List(nodes), finding), c.run.Dir.Command("node logs", "--node", nodes[0].Name, "--lines", "100"))
 	}
 }
 
@@ -166,18 +164,6 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 		return []string{lacks}
 	}
 	return findings
-}
-
-// withContext returns a command line that reaches this cluster, whichever one the user's shell has selected.
-func (c *collector) withContext(arguments ...string) string {
-	words := append([]string{"imagebuild"}, arguments...)
-	environment, _ := c.run.Access.Environment(false)
-	for _, variable := range environment {
-		if name, found := strings.CutPrefix(variable, nodeclient.ContextVariable+"="); found {
-			words = append(words, "--context", name)
-		}
-	}
-	return clusterdir.Quote(words...)
 }
 
 // quorum counts the voters of the leader's list, or else of the longest list that a node remembers.
