@@ -20,8 +20,18 @@ parameters:
     pattern: "([1-9][0-9]{0,4}[MG])?"
     description: >
       The maximum size of the journal, such as 2G. Empty: a third of the /var partition, or on an installed machine a
-      tenth of the file system and at most 4G. The journal contains the audit log too, so this determines how long the
-      log receiver can be unavailable before it misses entries.
+      tenth of the file system and at most 4G. With log_shipping, the audit entries have a second journal of this size on
+      the audit partition, so this determines how long the log receiver can be unavailable before it misses entries.
+  - name: installed_audit_journal
+    type: string
+    default: "on"
+    one_of: ["on", "off"]
+    when: {layout: [installed]}
+    otherwise: an immutable image has audit entries in a journal only with log_shipping
+    description: >
+      on: the journal of an installed machine is the second audit device, so that a log shipper of your own gets every
+      entry. off: hostcheck-syslog.service is, as on an immutable node, which takes less processor time. Turn it off if
+      the audit log is on an encrypted file system and the journal is not.
   - name: log_shipping
     type: string
     default: none
@@ -77,21 +87,70 @@ controls:
       - unit_state: {name: logrotate.timer, state: masked}
       - unit_state: {name: logrotate.service, state: masked}
 
+  - id: audit-second-device-received
+    title: A service receives the second audit device, and keeps the entries that the file lacks
+    severity: should
+    stage: run
+    guide: [B10]
+    rationale: >
+      ${server.name} answers a request if either device accepts its entry. The syslog device writes to
+      hostcheck-syslog.service, which compares its entries with the file. It encrypts the missing ones to /var, and
+      refuses further entries while it cannot.
+    fix: read the journal of hostcheck-syslog.service
+    when: {layout: immutable}
+    resources:
+      - unit_property:
+          unit: ${server.unit}
+          name: syslog-receiver
+          section: Unit
+          properties: {Wants: hostcheck-syslog.service, After: hostcheck-syslog.service}
+      # /dev/log is a link into this directory. The server's standard output is connected to journald before the mount.
+      - unit_property:
+          unit: ${server.unit}
+          name: syslog
+          section: Service
+          properties: {BindReadOnlyPaths: "/run/strongroom-syslog:/run/systemd/journal"}
+      - unit_state: {name: hostcheck-syslog.service, state: active}
+
+  - id: audit-journal-bypassed
+    title: The second audit device of an installed machine bypasses the journal
+    severity: should
+    stage: run
+    guide: [B10]
+    rationale: >
+      The machine ships no audit entries, so hostcheck-syslog.service receives the syslog device, as it does on an
+      immutable node.
+    fix: read the journal of hostcheck-syslog.service
+    when: {layout: installed, installed_audit_journal: "off"}
+    resources:
+      - unit_property:
+          unit: ${server.unit}
+          name: syslog-receiver
+          section: Unit
+          properties: {Wants: hostcheck-syslog.service, After: hostcheck-syslog.service}
+      - unit_property:
+          unit: ${server.unit}
+          name: syslog
+          section: Service
+          properties: {BindReadOnlyPaths: "/run/strongroom-syslog:/run/systemd/journal"}
+      - unit_state: {name: hostcheck-syslog.service, state: active}
+
   - id: audit-journal-unlimited
-    title: The journal does not drop audit log entries
+    title: The second audit device and the journal do not drop entries
     severity: should
     stage: boot
     guide: [B10, B11]
     rationale: >
       By default journald drops messages of a unit beyond 10000 in 30 seconds; a busy ${server.name} can write as
-      many audit entries in one second. An audit device that loses entries without an error is no second device.
-      The limit is a very high number because systemd replaces 0 with the default. The server also gives an entry up
-      if journald's queue stays full for 40 ms, so the queue must outlast a slow write to the disk. Its length is
-      fixed before sysctl.d is read, which is why it is an argument of the kernel.
+      many audit entries in one second. The limit is a very high number because systemd replaces 0 with the default.
+      The server also gives an entry up if the queue of its syslog device stays full for 40 ms, so the queue must
+      outlast a slow write to the disk. Its length is fixed before sysctl.d is read, which is why it is an argument
+      of the kernel.
     fix: >
       remove the drop-in that overrides LogRateLimitBurst=; for the kernel's argument, ${layout.boot}
     resources:
       - unit_property: {unit: "${server.unit}", name: journal, section: Service, properties: {LogRateLimitBurst: "100000000"}}
+      - unit_property: {unit: hostcheck-syslog.service, name: journal, section: Service, properties: {LogRateLimitBurst: "100000000"}}
       - kernel_argument: {name: sysctl.net.unix.max_dgram_qlen, value: "8192"}
 
   - id: logs-shipped
@@ -102,11 +161,22 @@ controls:
     rationale: >
       An attacker who controls a node can change its logs, but not the copy that was sent within a second. The
       shipper runs as a dynamic user, connects only to the receivers in node.hcl, and resumes where it stopped if
-      the receiver was unavailable.
-    fix: name a receiver in node.hcl (logs); if there is one, read the journal of strongroom-ship.service
+      the receiver was unavailable. The audit entries have a journal and a shipper of their own, on the audit partition.
+    fix: name a receiver in node.hcl (logs); if there is one, read the journal of strongroom-ship.service and strongroom-ship-audit.service
     when: {log_shipping: journal-upload}
     resources:
       - unit_state: {name: strongroom-ship.service, state: active, wanted_by: multi-user.target}
+      - unit_state: {name: strongroom-ship-audit.service, state: active}
+      - when: {journal_size: "*"}
+        file:
+          path: /etc/systemd/journald@audit.conf.d/99-strongroom-size.conf
+          mode: "0644"
+          uid: 0
+          gid: 0
+          content: |
+            [Journal]
+            SystemMaxUse=${journal_size}
+            SystemKeepFree=64M
       # The package's own units: the same program with another configuration, and receivers that open ports.
       - unit_state: {name: systemd-journal-upload.service, state: masked}
       - unit_state: {name: systemd-journal-remote.service, state: masked}

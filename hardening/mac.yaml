@@ -111,9 +111,10 @@ controls:
               /usr/share/zoneinfo/** r,
               /usr/share/mime/** r,
 
-              # Messages to systemd and the journal.
+              # Messages to systemd and the journal, and the second audit device by both its paths.
               /run/systemd/notify w,
               /run/systemd/journal/{dev-log,socket,stdout} w,
+              /run/strongroom-syslog/dev-log w,
               /dev/log w,
               /dev/null rw,
               /dev/{random,urandom,zero} r,
@@ -288,6 +289,37 @@ controls:
               /etc/localtime r,
               /usr/share/zoneinfo/** r,
               /run/systemd/journal/{dev-log,socket,stdout} w,
+              /dev/null rw,
+              /dev/{random,urandom} r,
+
+              # What Go asks about the machine.
+              /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
+              /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
+              /sys/fs/cgroup/{,**/}cpu.max r,
+              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+            }
+      - apparmor_profile:
+          name: hostcheck-syslog
+          source: |
+            # hostcheck audit-syslog, which receives the second audit device. Its unit asks for this profile by name.
+            profile hostcheck-syslog flags=(attach_disconnected) {
+              network unix stream,
+              network unix dgram,
+
+              signal (receive) peer=unconfined,
+              signal (send, receive) peer=hostcheck-syslog,
+              ptrace (readby) peer=hostcheck,
+
+              /usr/bin/hostcheck mr,
+              /run/strongroom-syslog/dev-log rw,
+              ${server.audit}/ r,
+              ${server.audit}/audit.log* r,
+              ${server.audit}/journal/system.journal r,
+              /run/hostcheck/missed-audit.json r,
+              /{run,var/lib}/hostcheck-syslog/{,**} rwl,
+              /etc/localtime r,
+              /usr/share/zoneinfo/** r,
+              /run/systemd/journal{,.audit}/{dev-log,socket,stdout} w,
               /dev/null rw,
               /dev/{random,urandom} r,
 

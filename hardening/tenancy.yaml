@@ -71,6 +71,8 @@ controls:
             - hostcheck-slot-start.service
             - hostcheck-snapshot.service
             - hostcheck-snapshot.timer
+            - hostcheck-syslog.service
+            - hostcheck-syslog.socket
             - hostcheck-time.service
             - hostcheck-unseal@.service
             - hostcheck-upload-last.service
@@ -80,6 +82,7 @@ controls:
             - strongroom-data.service
             - strongroom-directories.service
             - strongroom-grow.service
+            - strongroom-journal-scrub.service
             - strongroom-journal-size.service
             - strongroom-kernel-lock.service
             - strongroom-network-kernel.service
@@ -93,6 +96,7 @@ controls:
             - strongroom-secrets@.service
             - strongroom-seed-move.service
             - strongroom-ship.service
+            - strongroom-ship-audit.service
             # Base services.
             - acpid.path
             - acpid.service
@@ -111,6 +115,9 @@ controls:
             - systemd-journald.socket
             - systemd-journald-audit.socket
             - systemd-journald-dev-log.socket
+            - systemd-journald@audit.service
+            - systemd-journald@audit.socket
+            - systemd-journald-varlink@audit.socket
             - systemd-journal-flush.service
             - systemd-udevd.service
             - systemd-udevd-control.socket

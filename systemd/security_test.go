@@ -180,18 +180,16 @@ var exposures = []remaining{
 		"RestrictAddressFamilies=~AF_UNIX": "the journal",
 		"UMask=":                           "the agent reads its output, which contains no secrets",
 	}},
-	{shipUnit, "off", hostcheckBar, 1.3, map[string]string{
-		"RootDirectory=/RootImage=":                everyService["RootDirectory=/RootImage="],
-		"DeviceAllow=":                             everyService["DeviceAllow="],
-		"ProcSubset=":                              "OpenSSL and the resolver read /proc/sys",
-		"PrivateNetwork=":                          "sends the journal to the receiver in node.hcl",
-		"IPAddressDeny=":                           "sends the journal to the receiver in node.hcl; nftables restricts the destinations and the port",
-		"RestrictAddressFamilies=~AF_UNIX":         "the journal, and systemd's watchdog",
-		"RestrictAddressFamilies=~AF_(INET|INET6)": "connects to the receiver",
-		"PrivateUsers=":                            "reads the journal through its group, which does not exist in a user namespace",
-		"SupplementaryGroups=":                     "systemd-journal: reads the journal",
-		"UMask=":                                   "the agent reads the shipping position, which is not secret",
+	{"hostcheck-syslog.service", "off", hostcheckBar, 0.2, map[string]string{
+		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
+		"DeviceAllow=":                     everyService["DeviceAllow="],
+		"ProcSubset=":                      everyService["ProcSubset="],
+		"RemoveIPC=":                       "runs as the server's account, whose IPC objects would be removed too",
+		"RestrictAddressFamilies=~AF_UNIX": "its socket, and the journal",
+		"UMask=":                           "the agent reads its output, which contains no secrets",
 	}},
+	{shipUnit, "off", hostcheckBar, 1.3, ofShippers},
+	{"strongroom-ship-audit.service", "off", hostcheckBar, 1.3, ofShippers},
 	{"strongroom-rotate.service", "off", hostcheckBar, 0.3, map[string]string{
 		"RootDirectory=/RootImage=": everyService["RootDirectory=/RootImage="],
 		"DeviceAllow=":              everyService["DeviceAllow="],
@@ -336,6 +334,14 @@ var exposures = []remaining{
 		"DeviceAllow=":                     everyService["DeviceAllow="],
 		"RestrictAddressFamilies=~AF_UNIX": "the journal",
 	}},
+	{"strongroom-journal-scrub.service", "off", hostcheckBar, 0.9, map[string]string{
+		"User=/DynamicUser=":               "the journal belongs to root; it has no capabilities",
+		"PrivateDevices=":                  "starts before /tmp is writable, which it needs on Debian 12; DevicePolicy=closed denies the devices",
+		"PrivateUsers=":                    ofHostcheck["PrivateUsers="],
+		"ProcSubset=":                      everyService["ProcSubset="],
+		"DeviceAllow=":                     everyService["DeviceAllow="],
+		"RestrictAddressFamilies=~AF_UNIX": "the journal",
+	}},
 	{"hostcheck-operator-stage@1.service", "off", hostcheckBar, 1.3, without(with(ofSlots, map[string]string{
 		"User=/DynamicUser=": "disks belong to root; it has no capabilities",
 		"PrivateDevices=":    "disks are devices",
@@ -427,6 +433,19 @@ const withoutTmp = "needs no temporary files, and /tmp is read-only for it"
 
 const shipUnit = "strongroom-ship.service"
 
+var ofShippers = map[string]string{
+	"RootDirectory=/RootImage=":                everyService["RootDirectory=/RootImage="],
+	"DeviceAllow=":                             everyService["DeviceAllow="],
+	"ProcSubset=":                              "OpenSSL and the resolver read /proc/sys",
+	"PrivateNetwork=":                          "sends the journal to the receiver in node.hcl",
+	"IPAddressDeny=":                           "sends the journal to the receiver in node.hcl; nftables restricts the destinations and the port",
+	"RestrictAddressFamilies=~AF_UNIX":         "the journal, and systemd's watchdog",
+	"RestrictAddressFamilies=~AF_(INET|INET6)": "connects to the receiver",
+	"PrivateUsers=":                            "reads the journal through its group, which does not exist in a user namespace",
+	"SupplementaryGroups=":                     "systemd-journal: reads the journal",
+	"UMask=":                                   "the agent reads the shipping position, which is not secret",
+}
+
 // ships is a profile with log shipping.
 func ships() control.Profile {
 	p := checktest.Profile()
@@ -463,13 +482,13 @@ func TestEveryRemainingExposureHasItsReason(t *testing.T) {
 			switch {
 			case want.unit == "openbao.service":
 				r = newRootOf(t, checktest.OpenBaoProfile())
-			case want.unit == shipUnit:
+			case strings.HasPrefix(want.unit, "strongroom-ship"):
 				r = newRootOf(t, ships())
 			case strings.HasPrefix(want.unit, "hostcheck-slot-"), want.unit == "hostcheck-operator-stage@1.service":
 				r = newRootOf(t, checktest.SlotsProfile())
 			case want.unit == "hostcheck-operator-remember@1.service", want.unit == "hostcheck-unseal@start.service":
 				r = newRootOf(t, checktest.SelfUnsealProfile())
-			case want.bar == systemdBar, want.unit == "strongroom-recovery.service":
+			case want.bar == systemdBar, want.unit == "strongroom-recovery.service", want.unit == "strongroom-journal-scrub.service":
 				r = newRootOf(t, encrypted())
 			}
 			overall, points := r.exposure(t, want.unit)

@@ -99,6 +99,7 @@ Exit codes:
 		configureCommand(), runCommand(), operatorCommand(), bootstrapCommand(), recoveryCommand())
 	// These serve one unit each, and are hidden from the help.
 	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), auditRoomCommand(), auditUploadCommand(), journalSizeCommand(), dataDiskCommand(), installCommand())
+	cmd.AddCommand(auditSyslogCommand(), journalScrubCommand())
 	cmd.AddCommand(secretsKeyCommand(), seedCommand(), seedMoveCommand(), slotCommand())
 	cmd.AddCommand(diagnoseCommands()...)
 	cmd.AddCommand(statusWorkerCommand(), outboundCommand(), setTimeCommand())

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"errors"
+
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
@@ -33,7 +35,9 @@ func (a *Agent) exportShipping() {
 		return
 	}
 	b, err := logs.ReadBacklog(logs.JournalDirectory, logs.UploadState)
-	if err != nil {
+	audit, auditErr := logs.ReadAuditBacklog(logs.AuditJournalHeader, logs.AuditUploadState)
+	b = b.With(audit)
+	if err := errors.Join(err, auditErr); err != nil {
 		a.Exporter.SetShipping(nil)
 		if a.shippingError.changed(err.Error()) {
 			a.Log.Error("cannot determine the backlog of log shipping", "error", err)

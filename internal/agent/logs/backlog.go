@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
 
 // Backlog is the part of the journal that the log receiver has not acknowledged.
@@ -28,6 +30,13 @@ const UploadState = "/var/lib/private/strongroom-ship/state"
 // JournalDirectory is the directory of the persistent journal.
 const JournalDirectory = "/var/log/journal"
 
+// The audit entries have a journal and a shipper of their own. The agent may not read that journal, so
+// hostcheck-syslog.service copies its header.
+const (
+	AuditUploadState   = "/var/lib/private/strongroom-ship-audit/state"
+	AuditJournalHeader = "/run/hostcheck-syslog/journal.header"
+)
+
 // tail is a position in a journal.
 type tail struct {
 	sequence string // id of the sequence that number belongs to, in hex
@@ -41,6 +50,42 @@ func ReadBacklog(journal, state string) (Backlog, error) {
 	if err != nil {
 		return Backlog{}, fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
+	return backlogAt(end, state)
+}
+
+// ReadAuditBacklog is [ReadBacklog] for a copy of a journal's header. Without the copy, the server has not started, and
+// the backlog is empty.
+func ReadAuditBacklog(header, state string) (Backlog, error) {
+	end, err := fileTail(header)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Backlog{}, nil
+	}
+	if err != nil {
+		return Backlog{}, fmt.Errorf("cannot read the end of the audit journal: %w", err)
+	}
+	return backlogAt(end, state)
+}
+
+// With returns the entries of both backlogs, and the times of the one that is further behind.
+func (b Backlog) With(other Backlog) Backlog {
+	both := b
+	if other.Entries > 0 && other.Newest.Sub(other.Shipped) > b.Newest.Sub(b.Shipped) {
+		both = other
+	}
+	both.Entries = b.Entries + other.Entries
+	return both
+}
+
+// CopyAuditJournalHeader copies the header of the journal in the directory of the audit log.
+func CopyAuditJournalHeader(directory, to string) error {
+	header, err := fileHeader(filepath.Join(directory, "journal", activeJournal))
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(to, header, 0o644)
+}
+
+func backlogAt(end tail, state string) (Backlog, error) {
 	b := Backlog{Newest: end.at, Entries: end.number}
 	acked, err := uploaded(state)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -62,27 +107,39 @@ func ReadBacklog(journal, state string) (Backlog, error) {
 
 // journalTail reads the end of the active journal file from its header.
 func journalTail(directory string) (tail, error) {
-	files, err := filepath.Glob(filepath.Join(directory, "*", "system.journal"))
+	files, err := filepath.Glob(filepath.Join(directory, "*", activeJournal))
 	if err != nil {
 		return tail{}, err
 	}
 	if len(files) != 1 {
 		return tail{}, fmt.Errorf("%s: found the journals of %d machines, want 1", directory, len(files))
 	}
-	f, err := os.Open(files[0])
+	return fileTail(files[0])
+}
+
+func fileTail(file string) (tail, error) {
+	header, err := fileHeader(file)
 	if err != nil {
 		return tail{}, err
+	}
+	t, err := readHeader(header)
+	if err != nil {
+		return tail{}, fmt.Errorf("%s: %w", file, err)
+	}
+	return t, nil
+}
+
+func fileHeader(file string) ([]byte, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
 	}
 	defer f.Close()
 	header := make([]byte, headerSize)
 	if _, err := io.ReadFull(f, header); err != nil {
-		return tail{}, fmt.Errorf("%s: %w", files[0], err)
+		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	t, err := readHeader(header)
-	if err != nil {
-		return tail{}, fmt.Errorf("%s: %w", files[0], err)
-	}
-	return t, nil
+	return header, nil
 }
 
 // headerSize is the part of the header that is read. Its fields have existed since the first version of the format:

@@ -33,6 +33,10 @@ func TestJournalGetsAThirdOfAPartitionOfItsOwn(t *testing.T) {
 		if got := string(must.Get(os.ReadFile(settings))); got != "[Journal]\n"+want {
 			t.Errorf("%s: got %q, want %q", size, got, want)
 		}
+		ofAudit := string(must.Get(os.ReadFile(filepath.Join(filepath.Dir(settings), logs.AuditJournalSize))))
+		if third := map[string]string{"220m": "73M", "12g": "4096M", "180g": "61440M"}[size]; ofAudit != "[Journal]\nSystemMaxUse="+third+"\n" {
+			t.Errorf("%s: the audit journal gets %q", size, ofAudit)
+		}
 		must.NoError(t, unix.Unmount(partition, 0))
 	}
 }

@@ -65,7 +65,7 @@ func capabilityNames(set uint64) []string {
 }
 
 // fileKeeper matches the control groups in which Strongroom's nodes work on files that only the server's account can open.
-var fileKeeper = regexp.MustCompile(`^/system\.slice/(hostcheck-audit|strongroom-rotate|[^/]+\.slice/hostcheck-raft@[^/]+)\.service$`)
+var fileKeeper = regexp.MustCompile(`^/system\.slice/(hostcheck-audit|hostcheck-syslog|strongroom-rotate|[^/]+\.slice/hostcheck-raft@[^/]+)\.service$`)
 
 var unprivileged = check{
 	id: "server-unprivileged",

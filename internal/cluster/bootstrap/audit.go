@@ -59,7 +59,7 @@ func (r *run) audit(ctx context.Context) error {
 	return nil
 }
 
-// journalIsLate is Vault's error when the journal has not accepted its connection within 20 ms, which a busy machine misses.
+// journalIsLate is Vault's error when the syslog socket has not accepted its connection within 20 ms, which a busy machine misses.
 const journalIsLate = "Unix syslog delivery error"
 
 func (r *run) enableAudit(ctx context.Context, d node.AuditDevice) (err error) {

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -28,6 +31,7 @@ type room struct {
 	*world.World
 	t         testing.TB
 	ca        *certtest.CA
+	backupKey *age.X25519Identity
 	hostcheck string
 }
 
@@ -40,7 +44,8 @@ func newRoom(t testing.TB) *room {
 		nstest.Rerun(t, t.Output())
 		return nil
 	}
-	return &room{World: world.New(t), t: t, ca: certtest.NewCA(t, certtest.Today()), hostcheck: programs + "/hostcheck"}
+	return &room{World: world.New(t), t: t, ca: certtest.NewCA(t, certtest.Today()),
+		backupKey: must.Get(age.GenerateX25519Identity()), hostcheck: programs + "/hostcheck"}
 }
 
 const nodeConfig = `cluster { name = "prod" }
@@ -60,6 +65,23 @@ telemetry {
 }
 ` + world.SealBlock
 
+// snapshotBlock takes a recipient. With it, a node seals its audit entries.
+const snapshotBlock = `snapshot {
+  recipients = [%q]
+  sink "file" { directory = "` + node.SnapshotDirectory + `" }
+}
+`
+
+// setup is what differs between the nodes of the tests.
+type setup struct {
+	fit      func(*world.Node) // chooses the disk
+	seals    bool              // node.hcl has a snapshot block
+	shipping bool              // the image has log_shipping, but there is no receiver
+}
+
+// production is the setup that init writes.
+var production = setup{fit: (*world.Node).UseDisk, seals: true}
+
 const agentToken = "the-token-of-the-agents"
 
 // cluster has three machines, of which the first is active.
@@ -70,25 +92,41 @@ type cluster struct {
 	devices []node.AuditDevice
 }
 
-// startHardened starts three nodes. fit chooses the disk of each.
-func (r *room) startHardened(fit func(*world.Node)) *cluster {
+// startHardened starts three nodes.
+func (r *room) startHardened(s setup) *cluster {
 	c := &cluster{name: "nodes", devices: render.AuditDevices(servertest.Product(), nil)}
-	image := r.NewImage(r.hostcheck, servertest.Program(r.t))
+	image := r.newImage(s)
 	for i := range 3 {
-		address := fmt.Sprint(world.Subnet, 11+i)
-		n := r.NewNode(fmt.Sprint("node-", i+1), address, image, 2048)
-		certificate, key := r.ca.Issue(certtest.Today(), address)
-		n.Provide(map[string][]byte{node.CredentialConfig: []byte(nodeConfig), node.CredentialCert: certificate,
-			node.CredentialKey: key, node.CredentialCA: r.ca.PEM, node.CredentialToken: []byte(agentToken)})
-		fit(n)
-		n.Start()
-		c.nodes = append(c.nodes, n)
+		c.nodes = append(c.nodes, r.startNode(i+1, image, s))
 	}
 	c.root = r.initialize(world.Subnet + "11")
 	r.configure(c)
 	r.awaitVoters(c.root)
 	r.createAgentToken(c.root)
 	return c
+}
+
+func (r *room) newImage(s setup) *world.Image {
+	image := r.NewImage(r.hostcheck, servertest.Program(r.t))
+	if s.shipping {
+		image.Set(baseline.LogShipping, baseline.JournalUpload)
+	}
+	return image
+}
+
+func (r *room) startNode(number int, image *world.Image, s setup) *world.Node {
+	address := fmt.Sprint(world.Subnet, 10+number)
+	n := r.NewNode(fmt.Sprint("node-", number), address, image, 2048)
+	config := nodeConfig
+	if s.seals {
+		config += fmt.Sprintf(snapshotBlock, r.backupKey.Recipient())
+	}
+	certificate, key := r.ca.Issue(certtest.Today(), address)
+	n.Provide(map[string][]byte{node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key,
+		node.CredentialCA: r.ca.PEM, node.CredentialToken: []byte(agentToken), "strongroom.snapshot.token": []byte(agentToken)})
+	s.fit(n)
+	n.Start()
+	return n
 }
 
 // serverConfig takes the server's address, the leader's, the directory of the data, and that of the certificates.
@@ -181,6 +219,7 @@ func (r *room) initialize(address string) *servertest.Client {
 // finds without a lease, as it can during the creation.
 func (r *room) createAgentToken(root *servertest.Client) {
 	policy := must.Get(os.ReadFile("../../cluster/bootstrap/policies/strongroom-agent.hcl"))
+	policy = append(policy, must.Get(os.ReadFile("../../cluster/bootstrap/policies/strongroom-snapshot.hcl"))...)
 	root.Write(r.t, "sys/policies/acl/agent", object{"policy": string(policy)}, nil)
 	eventually.Succeeds(r.t, "the agents' token is valid", world.Patience, func() error {
 		created := root.Try(http.MethodPost, "auth/token/create", object{"id": agentToken, "policies": []string{"agent"}, "period": "24h"}, nil)

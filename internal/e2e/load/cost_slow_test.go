@@ -12,12 +12,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
-	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 const (
-	goalBesideDefault = 0.9
-	goalBesidePlain   = 1.05
+	// These two are for processor time.
+	goalBesideDefault = 0.85
+	goalBesidePlain   = 1.0
 	latencyGoal       = 1.05
 )
 
@@ -37,7 +37,7 @@ func BenchmarkHardening(b *testing.B) {
 
 // startAll returns the nodes, the default install and the plain servers.
 func (r *room) startAll() []*cluster {
-	return []*cluster{r.startHardened((*world.Node).UseDisk), r.startDefault(), r.startPlain()}
+	return []*cluster{r.startHardened(production), r.startDefault(), r.startPlain()}
 }
 
 func (c *cluster) side(work loadtest.Workload) *side {
@@ -52,7 +52,7 @@ func compareClusters(b *testing.B, condition string, sides []*side) {
 			nodes.compare(standard, request, "processor time for"+of, processorTime, goalBesideDefault),
 			nodes.compare(plain, request, "processor time for"+of, processorTime, goalBesidePlain),
 			nodes.compare(standard, request, "time at full load for"+of, pace, 0),
-			nodes.compare(plain, request, "time at full load for"+of, pace, goalBesidePlain),
+			nodes.compare(plain, request, "time at full load for"+of, pace, latencyGoal),
 			nodes.compare(standard, request, "99th percentile of"+of, percentile99, latencyGoal),
 			nodes.compare(plain, request, "99th percentile of"+of, percentile99, latencyGoal),
 		}

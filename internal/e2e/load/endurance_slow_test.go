@@ -29,7 +29,7 @@ import (
 
 func TestFullLoadLosesNoAuditEntryAndFillsNoPartition(t *testing.T) {
 	if r := newRoom(t); r != nil {
-		c := r.startHardened((*world.Node).ShrinkLogPartitions)
+		c := r.startHardened(setup{fit: (*world.Node).ShrinkLogPartitions, shipping: true})
 		r.leaveLargeFiles(c.nodes[0].Path(servertest.Product().Audit))
 		r.endure(c, 90*time.Second)
 	}
@@ -79,11 +79,11 @@ func (r *room) endure(c *cluster, length time.Duration) {
 	r.t.Logf("the full journal keeps the entries of %d requests", w.auditEntries()/2)
 }
 
-// leaveLargeFiles fills three quarters of an audit partition with what three late rotations leave.
+// leaveLargeFiles fills the half of an audit partition that its journal leaves with what three late rotations leave.
 func (r *room) leaveLargeFiles(directory string) {
 	for n := range 3 {
 		name := fmt.Sprintf("%s/%s.%d", directory, logs.AuditFile, n+1)
-		must.NoError(r.t, os.WriteFile(name, make([]byte, 55<<20), 0o600))
+		must.NoError(r.t, os.WriteFile(name, make([]byte, 36<<20), 0o600))
 	}
 }
 
@@ -115,7 +115,7 @@ func (w *watch) start(ctx context.Context) (stop func()) {
 	repeat(time.Second, w.countEntries)
 	repeat(50*time.Millisecond, w.measurePartitions)
 	repeat(checkSampling, w.noteCheck)
-	repeat(30*time.Second, func() { w.nodes[0].Freeze("systemd-journald.service", stall) })
+	repeat(30*time.Second, func() { w.nodes[0].Freeze(`system-systemd\x2djournald.slice`, stall) })
 	return func() {
 		cancel()
 		activities.Wait()
@@ -127,9 +127,8 @@ func (w *watch) countEntries() { w.entries += w.auditEntries("--cursor-file=" + 
 
 // auditEntries counts the audit entries in the journal that journalctl's options select.
 func (w *watch) auditEntries(options ...string) int {
-	tag := servertest.Product().ID + "-audit"
-	options = append(options, "--output=cat", "--output-fields=SYSLOG_IDENTIFIER", "--identifier="+tag)
-	return strings.Count(w.nodes[0].Journal(options...), tag+"\n")
+	options = append(options, "--output=cat", "--output-fields=SYSLOG_IDENTIFIER", "--identifier="+auditTag())
+	return strings.Count(w.nodes[0].AuditJournal(options...), auditTag()+"\n")
 }
 
 func (w *watch) measurePartitions() {

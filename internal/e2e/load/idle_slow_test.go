@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
-	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // BenchmarkIdleNode shows what the agents use while no client sends a request.
@@ -17,7 +16,7 @@ func BenchmarkIdleNode(b *testing.B) {
 		return
 	}
 	const length = time.Minute
-	nodes := r.startHardened((*world.Node).UseDisk).nodes
+	nodes := r.startHardened(production).nodes
 	time.Sleep(20 * time.Second) // The agents finish their joins.
 	before := []map[string]time.Duration{nodes[0].ProcessorTimes(), nodes[1].ProcessorTimes()}
 	time.Sleep(length)

@@ -210,6 +210,9 @@ func (o Options) write(config *node.Config, in inputs) error {
 	if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
 		return err
 	}
+	if err := o.writeMissedAudit(config.MissedAudit()); err != nil {
+		return err
+	}
 	if err := o.writeCollector(); err != nil {
 		return err
 	}

@@ -1,8 +1,10 @@
 package configure
 
 import (
+	"encoding/json"
 	"os"
 
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -20,4 +22,13 @@ func (o Options) writeLogs(root owner, logs *node.Logs, ca []byte) error {
 
 func logsFiles(logs *node.Logs, ca []byte) map[string][]byte {
 	return map[string][]byte{"receiver": []byte("RECEIVER=" + logs.Receiver + "\n"), "ca.crt": ca}
+}
+
+// writeMissedAudit writes the settings of hostcheck-syslog.service, which contain no secret.
+func (o Options) writeMissedAudit(settings node.MissedAudit) error {
+	content, err := json.Marshal(settings)
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(o.path(node.MissedAuditPath), content, 0o644)
 }

@@ -13,7 +13,7 @@ import (
 func AuditDevices(p server.Product, configured []node.AuditDevice) []node.AuditDevice {
 	devices := []node.AuditDevice{
 		{Type: "file", Options: map[string]string{"file_path": p.Audit + "/audit.log"}},
-		{Type: "syslog", Options: map[string]string{"tag": p.ID + "-audit"}}, // read by the journal
+		{Type: "syslog", Options: map[string]string{"tag": p.ID + "-audit"}}, // received by hostcheck-syslog.service
 	}
 next:
 	for _, d := range configured {

@@ -195,7 +195,16 @@ func (n *Node) Path(name string) string { return filepath.Join(n.directory, name
 
 // Journal returns the output of journalctl for the machine.
 func (n *Node) Journal(arguments ...string) string {
-	out, _ := exec.Command("journalctl", append(arguments, "--directory", n.directory+"/var/log/journal")...).CombinedOutput()
+	return readJournal(n.Path("/var/log/journal"), arguments)
+}
+
+// AuditJournal is [Node.Journal] for the audit entries of an image with log shipping.
+func (n *Node) AuditJournal(arguments ...string) string {
+	return readJournal(n.Path(servertest.Product().Audit+"/journal"), arguments)
+}
+
+func readJournal(directory string, arguments []string) string {
+	out, _ := exec.Command("journalctl", append(arguments, "--directory", directory)...).CombinedOutput()
 	return string(out) // it explains its own failure
 }
 

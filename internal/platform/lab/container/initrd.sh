@@ -32,7 +32,7 @@ cut -d ' ' -f 5 /proc/self/mountinfo | sort -u | while read -r point; do
 	esac
 done
 
-# A machine gets this from an argument of its kernel. The journal is an audit device, and must not hold the server up.
+# A machine gets this from an argument of its kernel. The socket of the second audit device must not hold the server up.
 echo 8192 >/proc/sys/net/unix/max_dgram_qlen || true
 
 mount --make-rshared /

@@ -1,0 +1,58 @@
+package syslogdevice
+
+import (
+	"bytes"
+
+	"github.com/google/uuid"
+)
+
+// entryOf returns the audit entry of a datagram "<PRIORITY>TIME TAG[PID]: ENTRY", without its newline.
+func entryOf(datagram []byte) []byte {
+	_, entry, found := bytes.Cut(datagram, []byte("]: "))
+	if !found {
+		entry = datagram
+	}
+	return bytes.TrimSuffix(entry, []byte("\n"))
+}
+
+// key is what an entry has in common with its copy in another device. Their hashes differ, because each device has its
+// own salt, and so can their times and formats.
+type key struct {
+	request    uuid.UUID // zero: the entry has no id
+	isResponse bool
+}
+
+// marks are what keyOf looks for in one format. They begin with a rare letter, at which a search stops less often.
+type marks struct{ request, id, response []byte }
+
+var (
+	jsonMarks  = marks{[]byte(`quest":{`), []byte(`id":"`), []byte(`ype":"response"`)}
+	jsonxMarks = marks{[]byte(`quest">`), []byte(`id">`), []byte(`ype">response<`)}
+)
+
+// keyOf takes a fraction of the time that parsing would. A client cannot choose the id that it finds, because the server
+// hashes the data of a request.
+func keyOf(entry []byte) key {
+	const idLength = 36
+	mark := jsonMarks
+	if bytes.HasPrefix(entry, []byte("<")) {
+		mark = jsonxMarks
+	}
+	k := key{isResponse: bytes.Contains(entry, mark.response)}
+	_, request, _ := bytes.Cut(entry, mark.request)
+	for rest := request; ; {
+		before, after, found := bytes.Cut(rest, mark.id)
+		if !found {
+			return k
+		}
+		rest = after
+		isID := bytes.HasSuffix(before, []byte(`"`)) && len(after) > idLength && after[8] == '-'
+		if !isID {
+			continue
+		}
+		if id, err := uuid.ParseBytes(after[:idLength]); err == nil {
+			k.request = id
+			return k
+		}
+	}
+}
