@@ -281,6 +281,7 @@ controls:
               ${server.audit}/audit.log r,
               ${server.audit}/audit.log.[0-9]* rw,
               ${server.audit}/outbox/{,**} rw,
+              /var/lib/hostcheck-syslog/{,**} rw,
               /run/hostcheck/audit-trail.json r,
               /run/hostcheck/outbox rw,
               /usr/lib/strongroom/logrotate.conf r,

@@ -53,7 +53,7 @@ func receiveSyslog(ctx context.Context, file string) error {
 	runtime.GOMAXPROCS(1) // More threads would only wake each other.
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	directory := filepath.Dir(file)
-	keeper := &syslogdevice.Keeper{Settings: node.MissedAuditPath, Directory: syslogdevice.Directory}
+	keeper := &syslogdevice.Keeper{Settings: node.MissedAuditPath, Directory: node.MissedAuditDirectory}
 	device := syslogdevice.Device{Socket: int(sockets[0].Fd()), File: file, Keep: keeper.Keep, Log: log}
 
 	// The helpers end after the device, which may still pass them entries.

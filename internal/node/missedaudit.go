@@ -3,6 +3,9 @@ package node
 // MissedAuditPath contains a [MissedAudit] for hostcheck-syslog.service. Everybody may read it.
 const MissedAuditPath = "/run/hostcheck/missed-audit.json"
 
+// MissedAuditDirectory is the store of the pieces with those entries. It is on /var, because the audit partition may be the cause.
+const MissedAuditDirectory = "/var/lib/hostcheck-syslog"
+
 // MissedAudit is how a node seals the audit entries that only its second device has received.
 type MissedAudit struct {
 	Cluster    string   `json:"cluster"`

@@ -42,6 +42,7 @@ type Outbox struct {
 	unsealedSince time.Time
 	sealFailure   error
 	roomFailure   error
+	missedFailure error
 	attempts      map[string]StoreStatus // the last upload to each store
 	logged        string
 	allowed       uint64 // see share
@@ -127,8 +128,9 @@ func (o *Outbox) step(ctx context.Context, part func() error) error {
 	if o.sealFailure == nil {
 		o.sealFailure = part()
 	}
+	o.missedFailure = o.findMissed(ctx)
 	o.roomFailure = o.maintain(ctx)
-	o.logOnce(errors.Join(o.sealFailure, o.roomFailure))
+	o.logOnce(errors.Join(o.sealFailure, o.missedFailure, o.roomFailure))
 	if o.Now().Sub(o.publishedAt) >= publishInterval {
 		o.publish()
 	}

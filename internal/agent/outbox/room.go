@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
-	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 )
 
 const (
@@ -38,6 +37,11 @@ func (r *room) free(size int64) {
 	r.used -= uint64(size)
 }
 
+func (r *room) take(size int64) {
+	r.Available -= min(r.Available, uint64(size))
+	r.used += uint64(size)
+}
+
 func (r *room) isShort() bool { return r.IsShortOfRoom() || r.used > r.allowed }
 
 // isExhausted is false if another program has taken the room, because giving up entries would not help for long.
@@ -55,9 +59,9 @@ func (o *Outbox) makeRoom(ctx context.Context) error {
 			return err
 		}
 		if !r.isShort() {
-			return nil
+			return o.moveMissed(ctx, r)
 		}
-		isSpare := func(p audittrail.Piece) bool { return r.isShort() && o.state.hasCopy(p) && o.state.isInEveryStore(p) }
+		isSpare := func(h Held) bool { return r.isShort() && o.state.hasCopy(h.Piece) && o.state.isInEveryStore(h.Piece) }
 		if err := o.deletePieces(ctx, r, isSpare); err != nil {
 			return err
 		}
@@ -78,7 +82,9 @@ func (o *Outbox) measure(files []rawFile) (*room, error) {
 		r.used += uint64(f.Size)
 	}
 	for _, h := range o.held {
-		r.used += uint64(h.Bytes)
+		if !h.isOnVar {
+			r.used += uint64(h.Bytes)
+		}
 	}
 	return r, nil
 }
@@ -107,17 +113,19 @@ func (o *Outbox) deleteFile(f rawFile, r *room) error {
 }
 
 // deletePieces asks about each piece, the oldest first.
-func (o *Outbox) deletePieces(ctx context.Context, r *room, goes func(audittrail.Piece) bool) error {
+func (o *Outbox) deletePieces(ctx context.Context, r *room, goes func(Held) bool) error {
 	var failure error
 	o.held = slices.DeleteFunc(o.held, func(h Held) bool {
-		if failure != nil || !goes(h.Piece) {
+		if failure != nil || !goes(h) {
 			return false
 		}
 		failure = o.deletePiece(ctx, h)
 		if failure != nil {
 			return false
 		}
-		r.free(h.Bytes)
+		if !h.isOnVar {
+			r.free(h.Bytes)
+		}
 		return true
 	})
 	return failure
@@ -125,7 +133,7 @@ func (o *Outbox) deletePieces(ctx context.Context, r *room, goes func(audittrail
 
 // deletePiece leaves it to the caller to drop the piece from those that are held, and to save a loss.
 func (o *Outbox) deletePiece(ctx context.Context, h Held) error {
-	if err := o.store(h.Cluster).Remove(ctx, h.Piece); err != nil {
+	if err := o.storeOf(h).Remove(ctx, h.Piece); err != nil {
 		return fmt.Errorf("cannot delete a piece: %w", err)
 	}
 	o.deletedAt = o.Now()
@@ -157,9 +165,9 @@ func (o *Outbox) expectsRoom(files []rawFile, r *room) bool {
 func (o *Outbox) giveUpOldest(ctx context.Context, files []rawFile, r *room) error {
 	before := o.state.Losses
 	// A store that is down misses these, but they are not lost.
-	err := o.deletePieces(ctx, r, func(p audittrail.Piece) bool { return r.isExhausted() && o.state.hasCopy(p) })
+	err := o.deletePieces(ctx, r, func(h Held) bool { return r.isExhausted() && o.state.hasCopy(h.Piece) })
 	if err == nil {
-		err = o.deletePieces(ctx, r, func(audittrail.Piece) bool { return r.isExhausted() })
+		err = o.deletePieces(ctx, r, func(h Held) bool { return r.isExhausted() && !h.isOnVar })
 	}
 	for _, f := range closedFiles(files) {
 		if err != nil || !r.isExhausted() {
@@ -190,7 +198,8 @@ func (o *Outbox) expire(ctx context.Context) error {
 	if !o.state.Settings.IsOn() {
 		return nil
 	}
-	return o.deletePieces(ctx, &room{}, func(p audittrail.Piece) bool {
+	return o.deletePieces(ctx, &room{}, func(h Held) bool {
+		p := h.Piece
 		age := o.Now().Sub(p.Last)
 		isExpired := age > o.state.Settings.KeepFor && o.state.hasCopy(p)
 		isRedundant := age > keepUploaded && len(o.state.Settings.Stores) > 0 && o.state.isInEveryStore(p)

@@ -98,7 +98,7 @@ func (o *Outbox) sealNow(ctx context.Context, _ request) (Status, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.askedAt = time.Time{}
-	return o.publish(), err
+	return o.publish(), errors.Join(err, o.missedFailure)
 }
 
 func (o *Outbox) currentStatus(context.Context, request) (Status, error) {
@@ -152,7 +152,7 @@ func (o *Outbox) read(ctx context.Context, r request) ([]byte, error) {
 		return nil, objectstore.ErrNotFound
 	}
 	h := o.held[i]
-	content, err := o.store(h.Cluster).Get(ctx, h.Piece)
+	content, err := o.storeOf(h).Get(ctx, h.Piece)
 	isUnusable := errors.Is(err, audittrail.ErrDamaged) || errors.Is(err, objectstore.ErrNotFound)
 	if !isUnusable {
 		return content, err

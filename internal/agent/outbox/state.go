@@ -117,6 +117,7 @@ func (s state) ownStream() string {
 type Held struct {
 	audittrail.Listed
 	Cluster string `json:"cluster"` // differs from the node's only after the node has moved to another cluster
+	isOnVar bool   // the piece is still in the store of the second audit device
 }
 
 func (o *Outbox) files() snapshot.File {
@@ -130,7 +131,7 @@ func (o *Outbox) hold(ctx context.Context, cluster string, p audittrail.Piece, c
 	if err := o.store(cluster).Put(ctx, p, content); err != nil {
 		return fmt.Errorf("cannot store a piece: %w", err)
 	}
-	o.held = append(o.held, Held{audittrail.Listed{Piece: p, Bytes: int64(len(content))}, cluster})
+	o.held = append(o.held, Held{Listed: audittrail.Listed{Piece: p, Bytes: int64(len(content))}, Cluster: cluster})
 	return nil
 }
 
@@ -166,6 +167,7 @@ func (o *Outbox) load(ctx context.Context) error {
 		return fmt.Errorf("cannot list the outbox: %w", err)
 	}
 	o.isLoaded = true
+	o.missedFailure = o.findMissed(ctx)
 	return nil
 }
 
@@ -213,7 +215,7 @@ func (o *Outbox) loadPieces(ctx context.Context) error {
 			if listed.Piece.Stream != own {
 				o.state.noteOther(listed.Piece)
 			}
-			o.held = append(o.held, Held{listed, cluster})
+			o.held = append(o.held, Held{Listed: listed, Cluster: cluster})
 		}
 	}
 	slices.SortFunc(o.held, func(a, b Held) int { return audittrail.Compare(a.Piece, b.Piece) })

@@ -66,7 +66,7 @@ func earlier(a, b time.Time) time.Time {
 
 func (o *Outbox) status() Status {
 	s := Status{At: o.Now().UTC(), Sealing: o.state.Settings.IsOn(), Heads: o.state.heads(), Copied: Numbers{}, Losses: o.state.Losses}
-	if failure := errors.Join(o.sealFailure, o.roomFailure); failure != nil {
+	if failure := errors.Join(o.sealFailure, o.missedFailure, o.roomFailure); failure != nil {
 		s.Error = failure.Error()
 	}
 	if o.unsealedBytes > 0 {

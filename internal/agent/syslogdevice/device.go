@@ -12,11 +12,10 @@ import (
 )
 
 const (
-	// longestPause is the time between two batches. The server blocks once about 100 KiB of its entries are waiting, and
-	// gives up after 20 ms.
-	longestPause = 15 * time.Millisecond
-	// usualBatch is the size beyond which the pause becomes shorter.
-	usualBatch = 32 << 10
+	// A batch should have about usualBatch bytes, because waking up costs more than the entries do. Once about 100 KiB are
+	// waiting, the server blocks for up to 20 ms, so the pause between two batches has a limit.
+	usualBatch   = 40 << 10
+	longestPause = 50 * time.Millisecond
 	// largestBatch leaves time for the rest of the work while the socket is never empty.
 	largestBatch = 1 << 20
 	// compareInterval is how often the file is read while entries wait, and idleInterval while none does.
@@ -60,6 +59,9 @@ func (d *Device) Run(ctx context.Context) error {
 	}
 	pause := longestPause
 	for ctx.Err() == nil {
+		if d.socket.await(d.interval()) {
+			time.Sleep(pause)
+		}
 		size, err := d.receive(time.Now())
 		if err != nil {
 			return err
@@ -67,13 +69,7 @@ func (d *Device) Run(ctx context.Context) error {
 		if err := d.work(time.Now()); err != nil {
 			return err
 		}
-		if size == 0 {
-			d.socket.await(d.interval())
-			pause = longestPause
-		} else {
-			pause = min(longestPause, max(pause, time.Millisecond)*usualBatch/time.Duration(size))
-		}
-		time.Sleep(pause)
+		pause = min(longestPause, max(pause, time.Millisecond)*usualBatch/time.Duration(size+1))
 	}
 	return d.finish()
 }
@@ -167,7 +163,9 @@ func (d *Device) compare(now time.Time, patience time.Duration) {
 	})
 	before := len(d.missed)
 	d.matcher.settle(now.Add(-patience), func(entry []byte) {
-		d.missed = append(append(d.missed, entry...), '\n')
+		if !isProbe(entry) {
+			d.missed = append(append(d.missed, entry...), '\n')
+		}
 	})
 	if d.isDrained {
 		d.matcher.forget(now.Add(-2 * grace))

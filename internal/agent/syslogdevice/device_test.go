@@ -90,6 +90,7 @@ func TestKeepsOnlyWhatTheFileLacks(t *testing.T) {
 	for _, e := range []string{entry(1, "request", "a"), entry(1, "response", "a"), entry(2, "request", "a"), entry(3, "request", "a")} {
 		must.NoError(t, m.send(e))
 	}
+	must.NoError(t, m.send(`{"request":{"operation":"update","path":"sys/audit/test"},"type":"request"}`))
 	m.pass(grace / 2)
 	must.NoError(t, os.Rename(m.File, m.File+".1"))
 	m.write(entry(3, "request", "file"))

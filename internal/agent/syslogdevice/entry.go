@@ -15,6 +15,11 @@ func entryOf(datagram []byte) []byte {
 	return bytes.TrimSuffix(entry, []byte("\n"))
 }
 
+// isProbe reports whether the server has made an entry up, to test a device that it enables. Only that device gets it.
+func isProbe(entry []byte) bool {
+	return bytes.Contains(entry, []byte(`"path":"sys/audit/test"`)) && !bytes.Contains(entry, []byte(`"remote_address":`))
+}
+
 // key is what an entry has in common with its copy in another device. Their hashes differ, because each device has its
 // own salt, and so can their times and formats.
 type key struct {

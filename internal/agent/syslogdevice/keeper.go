@@ -12,14 +12,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
-	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
-
-// Directory is the store of the pieces with missed entries. It is on /var, because the audit partition may be the cause.
-const Directory = "/var/lib/hostcheck-syslog"
 
 // Keeper seals missed entries into pieces of the audit trail. Each run of the program begins a stream of its own, so
 // that no signing key lies on the unencrypted partition.
@@ -88,15 +85,9 @@ func (k *Keeper) writer() (audittrail.Writer, error) {
 			return audittrail.Writer{}, err
 		}
 	}
-	writer := audittrail.Writer{Key: k.key, Cluster: settings.Cluster, Node: names.ThisNode(settings.NodeID), NodeID: settings.NodeID}
-	for _, text := range settings.Recipients {
-		recipient, err := node.ParseRecipient(text)
-		if err != nil {
-			return audittrail.Writer{}, fmt.Errorf("%s: %w", k.Settings, err)
-		}
-		writer.Recipients = append(writer.Recipients, recipient)
-	}
-	return writer, nil
+	writer, err := outbox.NewWriter(node.AuditTrail{Cluster: settings.Cluster, NodeID: settings.NodeID, Recipients: settings.Recipients})
+	writer.Key = k.key
+	return writer, err
 }
 
 // checkRoom leaves room for the node's state. The reserve is smaller than those of the journal and the backups.

@@ -18,10 +18,11 @@ type socket struct {
 	buffer []byte
 }
 
-// await returns when a datagram is waiting, or at the latest after a time.
-func (s *socket) await(limit time.Duration) {
+// await reports whether a datagram is waiting within a time.
+func (s *socket) await(limit time.Duration) bool {
 	// After an error, the next receive reports the cause.
-	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN}}, int(limit.Milliseconds()))
+	ready, _ := unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN}}, int(limit.Milliseconds()))
+	return ready > 0
 }
 
 // receive returns the next datagram, which is valid until the next call, or nil if none is waiting.

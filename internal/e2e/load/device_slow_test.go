@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
-	"github.com/strongroom/strongroom/internal/agent/syslogdevice"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
@@ -49,7 +49,7 @@ func TestSecondDeviceKeepsWhatAFullPartitionMisses(t *testing.T) {
 	}
 
 	before := n.ProcessorTimes()
-	latencies := loadtest.NewPacer(c.root).Run(t, 200, 5*time.Second, work.Read)
+	latencies := loadtest.NewPacer(c.root).Run(t, 300, 10*time.Second, work.Read)
 	t.Log("a read: ", profile([]round{{latencies: latencies, used: since(before, n.ProcessorTimes())}}))
 	if log := n.Journal("--unit=hostcheck-syslog.service"); strings.Contains(log, "lacks entries") {
 		t.Errorf("the device keeps entries that the file contains:\n%s", log)
@@ -109,7 +109,7 @@ func (r *room) findAnswers(n *world.Node, count int) error {
 		log.Write(append(content, '\n'))
 	}
 	var decompressor audittrail.Decompressor
-	for _, directory := range []string{n.Path(syslogdevice.Directory), audit + "/outbox"} {
+	for _, directory := range []string{n.Path(node.MissedAuditDirectory), audit + "/outbox"} {
 		store := audittrail.In(snapshot.File{Directory: directory}, "prod")
 		for _, listed := range must.Get(store.ListSince(r.t.Context(), time.Time{})) {
 			content, err := store.Get(r.t.Context(), listed.Piece)
