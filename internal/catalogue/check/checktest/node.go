@@ -426,7 +426,7 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 						v = "futex read write"
 					case "CapabilityBoundingSet", "AmbientCapabilities":
 						v = strings.ToLower(v)
-					case "Environment": // each drop-in adds to it
+					case "Environment", "After": // each drop-in adds to it
 						v = strings.TrimSpace(u.Properties[k] + " " + v)
 					case "RestartSec":
 						pause, err := time.ParseDuration(strings.Replace(v, "min", "m", 1))
