@@ -85,13 +85,14 @@ func (u Unit) triggers() []string {
 func (u Unit) starts() []string {
 	out := slices.Concat(u.Wants, u.Requires, u.Upholds)
 	defaults := !strings.HasSuffix(u.ID, ".target")
+	_, instance, _ := strings.Cut(strings.TrimSuffix(u.ID, path.Ext(u.ID)), "@")
 	for _, s := range u.Settings {
 		if s.Section != "Unit" {
 			continue
 		}
 		switch s.Name {
 		case "Wants", "Requires", "BindsTo", "Upholds":
-			out = append(out, strings.Fields(s.Value)...)
+			out = append(out, strings.Fields(strings.ReplaceAll(s.Value, "%i", instance))...)
 		case "DefaultDependencies":
 			defaults = defaults && !slices.Contains([]string{"0", "no", "n", "false", "f", "off"}, strings.ToLower(s.Value))
 		}

@@ -36,6 +36,15 @@ func TestStartedByUnits(t *testing.T) {
 	}
 }
 
+func TestInstanceStartsItsOwnInstances(t *testing.T) {
+	h := image().File(vendor+"log@.service", service("/bin/a")+"[Unit]\nRequires=log@%i.socket\n").File(vendor+"log@.socket", "[Socket]\nListenStream=1\n").
+		Symlink(vendor+"multi-user.target.wants/log@audit.service", "../log@.service")
+	started, err := unitfile.Started(h)
+	if err != nil || started["log@audit.socket"].StartedBy != "log@audit.service" {
+		t.Errorf("the socket is started by %q, %v", started["log@audit.socket"].StartedBy, err)
+	}
+}
+
 func TestEnvironment(t *testing.T) {
 	h := image().File(vendor+"env.service", "[Service]\nEnvironment=\"A=b c\" B=1\nEnvironmentFile=-/etc/env\nEnvironmentFile=-/etc/none\nExecStart=/bin/a\n").
 		File("/etc/env", "# X=1\nC=1\n D = 2\n").
