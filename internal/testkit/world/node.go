@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -213,13 +214,16 @@ func (n *Node) Run(line string) {
 	n.w.Shell(`nsenter --all --target $1 $2`, filepath.Base(n.systemd()), line)
 }
 
+// firstSystemd does not match the children of systemd that still have its name.
+var firstSystemd = regexp.MustCompile(`(?ms)^Name:\tsystemd$.*^NSpid:[\t0-9]*\t1$`)
+
 // systemd returns the directory in /proc of the running machine's first process.
 func (n *Node) systemd() string {
 	own := must.Get(os.Stat(networkOf(n.name)))
 	for _, process := range must.Get(filepath.Glob("/proc/[0-9]*")) {
-		name, _ := os.ReadFile(process + "/comm") // It may have ended.
+		status, _ := os.ReadFile(process + "/status") // It may have ended.
 		network, err := os.Stat(process + "/ns/net")
-		if err == nil && string(name) == "systemd\n" && os.SameFile(network, own) {
+		if err == nil && firstSystemd.Match(status) && os.SameFile(network, own) {
 			return process
 		}
 	}
