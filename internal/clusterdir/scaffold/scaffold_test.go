@@ -128,7 +128,7 @@ func TestSSHKeyIsUsedAndNothingIsReplaced(t *testing.T) {
 	put(t, home+"/.ssh/id_ed25519", pem.EncodeToMemory(must.Get(ssh.MarshalPrivateKey(key, ""))))
 	must.NoError(t, os.Mkdir("prod", 0o755))
 	result := must.Get(Init(t.Context(), request(onVM)))
-	if !strings.HasPrefix(result.Holders.KeyOf("erin"), "ssh-ed25519 ") || len(result.Warnings) != 2 {
+	if !strings.HasPrefix(result.Holders.KeyOf("erin"), "ssh-ed25519 ") || len(result.Warnings) != 1 {
 		t.Errorf("got %+v", result)
 	}
 	before := must.Get(os.ReadFile("prod/keys/ca.pem"))
