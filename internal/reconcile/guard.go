@@ -84,12 +84,16 @@ func (g *Guard) checkDisk(ctx context.Context, v clusterdir.View, d platform.Des
 	cameBack := v.Serves() && !g.planned.Serves()
 	followsFirstStart := d.Reason == platform.Shrink && !g.inGroup
 	restartsRestore := d.ForRestore && g.inGroup // Its node may serve the temporary cluster.
+	// Saving its audit log would stop that server, which the platform's own checks would then take for a lost one.
+	showsData := waitsWithData(v.NodeAt(d.Address)) && !g.planned.NodeAt(d.Address).Answers()
 	showStatus := g.run.Dir.Command("status") + " shows the cluster"
 	switch {
 	case isRestore && v.NodeAt(d.Address).Serves() && !restartsRestore:
 		return hints.With(errors.New("its node serves, so its cluster is not lost"), showStatus)
 	case cameBack && !followsFirstStart:
 		return hints.With(errors.New("the cluster has begun to serve since the plan was made"), showStatus)
+	case isRestore && showsData && !restartsRestore:
+		return hints.With(errors.New("its node has come back with its data since the plan was made"), showStatus)
 	case !isRestore && v.Tear().CheckStop() != nil:
 		return v.Tear().CheckStop()
 	}

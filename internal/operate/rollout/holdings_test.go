@@ -130,7 +130,7 @@ type savingAudit struct {
 
 func (a *savingAudit) note(call, id string) error {
 	if id == "n3" {
-		a.calls = append(a.calls, call+" after "+strings.Join(a.changes, ", "))
+		a.calls = append(a.calls, call+" after "+strings.Join(a.log, ", "))
 	}
 	if call == a.fails {
 		return errors.New("its disk is full")

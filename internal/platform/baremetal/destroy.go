@@ -40,7 +40,7 @@ func (p *driver) abandonStep(d platform.Destruction) clusterdir.Step {
 	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true})
 	step.Check = inSequence(isIdle, step.Check)
-	step.Do = inSequence(isIdle, d.Release, isIdle, step.Do) // Release stops the server, which then looks idle.
+	step.Do = inSequence(d.Release, isIdle, step.Do)
 	return step
 }
 
