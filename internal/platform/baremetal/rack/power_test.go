@@ -16,7 +16,7 @@ func TestAMemberKeepsItsPowerIfTheLockEndsBeforeItsBMCIsReady(t *testing.T) {
 	leaving, err := machines[0].planRemoval(t.Context(), Erasure{})
 	must.NoError(t, err)
 	leaving.Expiry = time.Nanosecond
-	wantError(t, machines[0].stop(t.Context(), leaving), "untouched", "in time")
+	wantError(t, machines[0].stop(t.Context(), Erasure{}, leaving), "untouched", "in time")
 	if s.machines[1].node() == nil {
 		t.Error("its power was cut")
 	}
