@@ -92,6 +92,7 @@ func statusWorkerCommand() *cobra.Command {
 func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, token *cluster.Session, api *host.API, log *slog.Logger) {
 	e.ExportOperator(operator.CountersPath)
 	addr := own.serverAddr()
+	e.ExportServerState(func() telemetry.ServerState { return nodestatus.ServerState(ctx, "/", addr) })
 	keys := nodestatus.NewKeyWatch("/", addr, own.server.Database(), own.requiredKeys, log)
 	if own.servesHolders {
 		e.ExportTear(keys.Last)

@@ -1,17 +1,21 @@
 # The conditions of the alerts in ../metrics.md. Severities and waiting times come from the rules.
 
 nodes:
+  StrongroomNoActiveNode: >-
+    A cluster that has started [serves no client](../operate/monitoring.md#what-pages), or none of its agents answers.
+  StrongroomNodeSealed: A server is sealed, in a cluster that serves.
+  StrongroomNodeNotServing: A server is down, cut off or removed, in a cluster that serves.
   StrongroomNodeNotVerified: A node [does not pass verification](../emergencies/node-down.md). The summary names its failed `must` controls.
   StrongroomGateClosed: A node keeps its server from starting.
   StrongroomDrift: A control has stopped passing within 15 minutes.
   StrongroomAgentSilent: An agent is unreachable, or its last verification is 5 minutes old.
   StrongroomUpgradeFellBack: A node has returned to its previous image.
-  StrongroomJoinStuck: A node has been in one state of its join for 10 minutes.
+  StrongroomJoinStuck: A node has been in one state of its join for 10 minutes, and is neither sealed nor in a warm pool.
   StrongroomCannotTakeOver: Something would fail or be lost if the node became active.
   StrongroomSealFails: The auto-unseal [cannot use its key](../operate/seals.md#if-the-seal-stops-working).
   StrongroomSealChangeUnfinished: A node stays in one phase of a [change of the seal](../operate/seals.md#if-the-change-is-interrupted).
   StrongroomRetirementHeld: A node's retirement is `blind`, `leaving` or `retired`.
-  StrongroomToleranceLow: The failure tolerance is 0.
+  StrongroomToleranceLow: The failure tolerance of a cluster with several nodes is 0.
   StrongroomMixedBaselines: The nodes' baselines differ, usually because an [upgrade](../operate/upgrade.md#if-an-upgrade-stops) has stopped.
   StrongroomRememberedSharesUseless: A node can no longer [unseal itself](../operate/seals.md#enrol-the-nodes).
   StrongroomNodeNotEnrolled: Too few holders have enrolled a node that could unseal itself.
@@ -26,6 +30,7 @@ expiry:
   StrongroomExpiryCritical: An entry is `critical` or `expired`.
   StrongroomExpiryUnknown: A node cannot read one of its certificates.
   StrongroomCertificateEnds: A node's certificate or CA expires within 14 days.
+  StrongroomFallbackCertificate: A node uses its fallback certificate.
   StrongroomRoleCAEnds: A login role's CA expires within 30 days.
   StrongroomOperatorCAEnds: The last operators' CA expires within 30 days.
   StrongroomWaiverEnds: A waiver expires within 14 days.

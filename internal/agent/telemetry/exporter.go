@@ -136,7 +136,7 @@ func (e *Exporter) Describe(ch chan<- *prometheus.Desc) {
 	report.Metrics{}.Describe(ch)
 	for _, d := range []*prometheus.Desc{
 		gateOpen, configureFailed, buildInfo, retireState, nodeInfo, serverInfo, serverSupport, supportEnd, packagesDate, tlsExpiry,
-		bootPhase, bootWait, expiryDate,
+		bootPhase, bootWait, expiryDate, tlsFallback,
 	} {
 		ch <- d
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
@@ -36,7 +37,10 @@ func everything() *telemetry.Exporter {
 	e.SetShipping(&telemetry.Shipping{Newest: time.Now(), Shipped: time.Now()})
 	e.SetStorage(everyDisk)
 	e.SetLeases(&leases.Status{Count: 9, Capacity: 10, Limit: leases.Memory, Warning: true, Mount: "auth/approle/"})
-	e.SetExpiring(someDates)
+	e.SetExpiring(func() []expiry.Entry {
+		return append(someDates(), expiry.Entry{Name: "tls.cert", State: expiry.OK, Note: expiry.FallbackNote})
+	})
+	e.ExportServerState(func() telemetry.ServerState { return telemetry.ServerState{State: "active", HasJoined: true} })
 	e.ExportShares(someShares)
 	e.ExportTear(func() (raftdata.Tear, error) { return raftdata.Tear{}, nil })
 	e.ExportRecovery(func() map[string]time.Time { return map[string]time.Time{"backup": {}} })

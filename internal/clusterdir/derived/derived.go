@@ -17,6 +17,7 @@ type Source interface {
 
 // Facts are what a platform's files say.
 type Facts struct {
+	Cluster   string // its name
 	Hostname  string
 	NodeNames []NodeName
 	// Discovery is as in [clusterdir.Draft]. Targets are the addresses in it, if they are fixed.

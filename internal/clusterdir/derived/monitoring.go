@@ -34,11 +34,21 @@ const (
 //go:embed prometheus.tmpl
 var prometheusTemplate string
 
+// nameLabels are the labels in which the discoveries of Prometheus state the name that a cloud's machine has in status.
+// Lists of targets set the label node themselves.
+var nameLabels = map[string]string{
+	"ec2_sd_configs":   "__meta_ec2_instance_id",
+	"azure_sd_configs": "__meta_azure_machine_name",
+	"gce_sd_configs":   "__meta_gce_instance_name",
+}
+
 // Monitoring returns the files for Prometheus, by their names in the directory.
 func (f Facts) Monitoring() (map[string][]byte, error) {
 	jobs := bytes.NewBufferString(generatedMark + "\n")
+	mechanism, _, _ := strings.Cut(f.Discovery, ":")
 	data := map[string]any{
-		"Hostname": f.Hostname, "Certificate": clusterdir.PrometheusFile, "Discovery": strings.Split(strings.TrimSpace(f.Discovery), "\n"),
+		"Cluster": f.Cluster, "Hostname": f.Hostname, "Certificate": clusterdir.PrometheusFile,
+		"Discovery": strings.Split(strings.TrimSpace(f.Discovery), "\n"), "NameLabel": nameLabels[mechanism],
 	}
 	err := template.Must(template.New("").Parse(prometheusTemplate)).Execute(jobs, data)
 	return map[string][]byte{prometheusFile: jobs.Bytes(), rulesFile: []byte(generatedMark + "\n" + monitoring.Rules)}, err

@@ -76,9 +76,9 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 	if err := d.check(); err != nil {
 		return clusterdir.Draft{}, err
 	}
-	var agents []string
+	discovery := staticDiscovery
 	for _, m := range d.Machines {
-		agents = append(agents, net.JoinHostPort(m.Address.Addr().String(), agentPort))
+		discovery += staticTarget(m.Name, m.Address.Addr().String())
 	}
 	file, err := render("file", d)
 	if err != nil {
@@ -88,7 +88,7 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 		Files:     map[string][]byte{layout.File: file},
 		Secrets:   map[string][]byte{},
 		NodeNames: append([]string{s.Hostname}, d.Networks...),
-		Discovery: discovery(agents),
+		Discovery: discovery,
 		Image:     layout.Image,
 	}
 	if d.Store != nil {

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -24,10 +25,11 @@ func (s *Inventory) Facts() derived.Facts {
 
 // readFacts returns those that depend only on the inventory.
 func (s *Inventory) readFacts() derived.Facts {
-	f := derived.Facts{Hostname: s.Cluster().Hostname}
+	f := derived.Facts{Cluster: s.Cluster().Name, Hostname: s.Cluster().Hostname, Discovery: staticDiscovery}
 	members := membersOf(s.Written, s.image.Parameters)
 	for i, m := range s.Written.Machines {
 		f.Targets = append(f.Targets, net.JoinHostPort(m.Address, agentPort))
+		f.Discovery += staticTarget(m.Name, m.Address)
 		names, _ := m.Config.FixedNames()
 		for _, name := range names {
 			f.NodeNames = append(f.NodeNames, derived.NodeName{Name: name, Entry: members[i].networkOf(name)})
@@ -48,12 +50,14 @@ func (s *Inventory) readFacts() derived.Facts {
 		f.Differences = append(f.Differences, s.compareNetwork(m)...)
 	}
 	f.Differences = append(f.Differences, s.compareHostnames()...)
-	f.Discovery = discovery(f.Targets)
 	return f
 }
 
-func discovery(targets []string) string {
-	return "static_configs:\n  - targets: " + clusterdir.HCLList(unique(targets)) + "\n"
+const staticDiscovery = "static_configs:\n"
+
+// staticTarget returns a machine's entry in [staticDiscovery].
+func staticTarget(name, address string) string {
+	return fmt.Sprintf("  - {targets: [%q], labels: {node: %q}}\n", net.JoinHostPort(address, agentPort), name)
 }
 
 func (s *Inventory) at(line int) derived.Place { return derived.Place{File: s.path, Line: line} }

@@ -187,7 +187,7 @@ func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Ent
 		entries[i].Remedy = issuerRemedy
 	}
 	if l.usesFallback(ctx) {
-		entries[0].Note = "the node uses its fallback certificate"
+		entries[0].Note = expiry.FallbackNote
 		// After a cold start, a cluster that is its own issuer needs the first renewal to leave the fallback.
 		if l.online {
 			entries[0].WarningAt = l.chain[0].NotBefore

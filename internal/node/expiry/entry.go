@@ -73,6 +73,9 @@ type Entry struct {
 	Remedy      string `json:"remedy"`
 }
 
+// FallbackNote is the note of the node's certificate while that is its fallback.
+const FallbackNote = "the node uses its fallback certificate"
+
 // Day is the unit of the periods of notice.
 const Day = 24 * time.Hour
 

@@ -23,9 +23,11 @@ func (s provider) Facts() derived.Facts {
 
 // routes returns what other programs need to reach.
 func (s provider) routes() supervisor.Routes {
-	routes := supervisor.Routes{AgentPort: imagelab.PortTelemetry}
+	routes := supervisor.Routes{AgentPort: imagelab.PortTelemetry, Names: map[netip.Addr]string{}}
 	for _, m := range s.Written.Machines {
-		routes.Machines = append(routes.Machines, netip.MustParseAddr(m.Address)) // Opening the lab has checked it.
+		address := netip.MustParseAddr(m.Address) // Opening the lab has checked it.
+		routes.Machines = append(routes.Machines, address)
+		routes.Names[address] = m.Name
 	}
 	routes.ServerPorts = []uint16{portOf(s.Written.Machines[0].Config.APIAddr)}
 	if clients := s.Cluster().ClientURL; clients != "" {

@@ -20,7 +20,7 @@ import (
 func (s *Provider) Facts() derived.Facts {
 	hostname := s.cluster.Hostname
 	f := derived.Facts{
-		Hostname: hostname, NodeNames: []derived.NodeName{{Name: hostname, Entry: hostname}}, Discovery: s.cloud.Discovery(s.root),
+		Cluster: s.cluster.Name, Hostname: hostname, NodeNames: []derived.NodeName{{Name: hostname, Entry: hostname}}, Discovery: s.cloud.Discovery(s.root),
 		FirstShares: []derived.StatedShares{s.statedShares()}, Differences: s.compareRevoked(),
 		Egress: []derived.StatedEgress{s.statedEgress()},
 	}

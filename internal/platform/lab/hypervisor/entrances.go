@@ -83,9 +83,10 @@ func (s *server) dialers(routes supervisor.Routes) map[string]network.Dialer {
 }
 
 func (s *server) writeTargets(e entrances) error {
-	content := "- targets:\n"
+	content := ""
 	for _, machine := range e.of.Machines {
-		content += fmt.Sprintf("    - %q\n", e.addresses[netip.AddrPortFrom(machine, e.of.AgentPort).String()])
+		entrance := e.addresses[netip.AddrPortFrom(machine, e.of.AgentPort).String()]
+		content += fmt.Sprintf("- {targets: [%q], labels: {node: %q}}\n", entrance, e.of.Names[machine])
 	}
 	return atomicfile.WriteFile(s.lab.path(TargetsFile), []byte(content), 0o644)
 }

@@ -15,7 +15,7 @@ func TestEntrancesAreOnTheLoopbackAndKeepTheirPorts(t *testing.T) {
 	l := Lab(t.TempDir())
 	run := func(machines ...netip.Addr) map[string]string {
 		_, ended := serve(t, l)
-		routes := supervisor.Routes{Machines: machines, AgentPort: 9810, ServerPorts: []uint16{8200}}
+		routes := supervisor.Routes{Machines: machines, Names: map[netip.Addr]string{machines[0]: "prod-1"}, AgentPort: 9810, ServerPorts: []uint16{8200}}
 		opened := must.Get(l.Enter(t.Context(), routes)).Entrances
 		if later := must.Get(l.Status(t.Context())).Entrances; !maps.Equal(later, opened) {
 			t.Errorf("got %v, and then %v", opened, later)
@@ -31,7 +31,8 @@ func TestEntrancesAreOnTheLoopbackAndKeepTheirPorts(t *testing.T) {
 			t.Errorf("%s: got %q, and after a restart %q", name, first[name], second[name])
 		}
 	}
-	want := "- targets:\n    - \"" + second["10.0.2.65:9810"] + "\"\n    - \"" + second["10.0.2.66:9810"] + "\"\n"
+	want := `- {targets: ["` + second["10.0.2.65:9810"] + `"], labels: {node: "prod-1"}}` + "\n" +
+		`- {targets: ["` + second["10.0.2.66:9810"] + `"], labels: {node: ""}}` + "\n"
 	if got := string(must.Get(os.ReadFile(l.path(TargetsFile)))); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -55,6 +55,7 @@ type Request struct {
 // Routes say which ports of a directory's machines need entrances on this computer's loopback.
 type Routes struct {
 	Machines    []netip.Addr
+	Names       map[netip.Addr]string // of the machines
 	AgentPort   uint16
 	ServerPorts []uint16 // Each also gets an entrance that leads to the active node.
 }
