@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 func auditCommand() *cobra.Command {
@@ -35,7 +36,7 @@ With a socket from systemd, it also seals the entries into the outbox, and serve
 			debug.SetGCPercent(50)
 			log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 			journal := telemetry.NewJournal(nil)
-			w := logs.Watcher{File: args[0], Counters: logs.CountersPath, Log: log, Now: time.Now, Event: func(use logs.RootUse, more int) {
+			w := logs.Watcher{File: args[0], Counters: logs.CountersPath, OwnInit: node.OwnInitPath, Log: log, Now: time.Now, Event: func(use logs.RootUse, more int) {
 				if err := journal.RootToken(telemetry.RootToken{Made: use.Made, Operation: use.Operation, Path: use.Path, Remote: use.Remote,
 					Request: use.Request, At: use.At, More: more}); err != nil {
 					log.Error("cannot write the use of a root token to the journal", "path", use.Path, "error", err)

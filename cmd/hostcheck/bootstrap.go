@@ -125,7 +125,7 @@ func firstStart(ctx context.Context) error {
 		},
 		References: references, Clouds: bootstrap.Clouds(metadata), Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
-		Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
+		InitPath: node.OwnInitPath, Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
 	}
 	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil && own.servesHolders {
 		options.Kept = keyshares.Kept("/")

@@ -36,7 +36,8 @@ backup in DIR/backups or in an object store, the keys that open it, enough prove
 a directory that is committed if it is in git. Whatever is missing, old or unknown is something to do.
 
 If a node's firewall has blocked a connection of the server in the last hour, status names the destination and the line
-that allows it. That does not change the exit code.
+that allows it. Under "Warnings", it lists what else would raise an alert in Prometheus, such as the use of a root token
+or a server whose support has ended. Neither changes the exit code.
 
 After "imagebuild scan --download-feeds DIR/` + clusterstatus.FeedsDir + `", or with --feed, it counts the known vulnerabilities too.
 The JSON output has the schema ` + clusterstatus.Schema + `.
@@ -98,6 +99,9 @@ func printOverview(c *cobra.Command, r *clusterstatus.Report) error {
 		}
 	}
 	if err := printTasks(c, "Blocked connections", r.BlockedConnections()); err != nil {
+		return err
+	}
+	if err := printTasks(c, "Warnings", r.WarningSentences()); err != nil {
 		return err
 	}
 	return printTasks(c, "To do", r.Tasks)

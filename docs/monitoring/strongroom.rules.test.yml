@@ -1,5 +1,6 @@
 rule_files: [strongroom.rules.yml]
 evaluation_interval: 1m
+group_eval_order: [strongroom-service, strongroom-clusters, strongroom-nodes, strongroom-expiry, strongroom-disks, strongroom-logs, strongroom-cluster-alerts]
 
 tests:
   # Three nodes of one cluster: one fails with its gate closed, one drifts, one has another baseline.
@@ -44,15 +45,15 @@ tests:
           - exp_labels: {severity: critical, instance: n2, hostcheck_verdict: pass}
             exp_annotations:
               summary: "n2 does not pass its verification: memory-swap-off, ssh-absent"
-              description: The reasons and fixes are at https://n2/report
+              description: "The reasons and fixes are at https://n2/report. See imagebuild help node-down."
       - {alertname: StrongroomGateClosed, eval_time: 6m}
       - alertname: StrongroomGateClosed
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n2}
             exp_annotations:
-              summary: "n2 keeps its server down: the gate is closed"
-              description: "The node failed verification at boot. A new node from the same image may fail too, so read the report before you replace it."
+              summary: "n2 keeps its server down: the gate is closed by memory-swap-off, ssh-absent"
+              description: "The node failed verification at boot. A new node from the same image may fail too, so read the report before you replace it. See imagebuild help node-down."
       - {alertname: StrongroomDrift, eval_time: 8m}
       - alertname: StrongroomDrift
         eval_time: 12m
@@ -60,7 +61,7 @@ tests:
           - exp_labels: {severity: warning, instance: n3, check: memory-swap-off}
             exp_annotations:
               summary: memory-swap-off has drifted on n3
-              description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node."
+              description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node. See imagebuild help drift."
       - {alertname: StrongroomDrift, eval_time: 40m}
       - {alertname: StrongroomMixedBaselines, eval_time: 3h}
       - alertname: StrongroomMixedBaselines
@@ -69,7 +70,7 @@ tests:
           - exp_labels: {severity: warning, cluster: eu}
             exp_annotations:
               summary: 2 baselines in the cluster eu
-              description: "The nodes are verified against different baselines. A rollout has stopped halfway, or a node was started from another image."
+              description: "The nodes are verified against different baselines. A rollout has stopped halfway, or a node was started from another image. See imagebuild help upgrade-stopped."
 
   # Two nodes fail different controls, and one of them has no certificate.
   - interval: 1m
@@ -87,11 +88,11 @@ tests:
           - exp_labels: {severity: critical, job: strongroom, instance: "[2001:db8::1]:9810", hostcheck_verdict: pass}
             exp_annotations:
               summary: "[2001:db8::1]:9810 does not pass its verification: ssh-absent"
-              description: "The reasons and fixes are at https://[2001:db8::1]:9810/report"
+              description: "The reasons and fixes are at https://[2001:db8::1]:9810/report. See imagebuild help node-down."
           - exp_labels: {severity: critical, job: strongroom-failures, instance: n2, hostcheck_verdict: pass}
             exp_annotations:
               summary: "n2 does not pass its verification, because hostcheck configure has failed: vault-key-path-protected"
-              description: The reasons and fixes are at http://n2/report
+              description: "The reasons and fixes are at http://n2/report. See imagebuild help node-down."
 
   # One cluster whose nodes have one baseline: silence.
   - interval: 1m
@@ -135,7 +136,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, kind: plugins}
             exp_annotations:
               summary: n1 could not take over as the active node (plugins)
-              description: "Its report lists what would fail or be lost, and the remedy, in join.obstacles."
+              description: "Its report lists what would fail or be lost, and the remedy, in join.obstacles. See imagebuild help join-states."
       - {alertname: StrongroomSealChangeUnfinished, eval_time: 4h}
       - alertname: StrongroomSealChangeUnfinished
         eval_time: 5h
@@ -174,10 +175,10 @@ tests:
       - alertname: StrongroomAgentSilent
         eval_time: 12m
         exp_alerts:
-          - exp_labels: {severity: critical, job: strongroom, instance: n1}
-            exp_annotations: {summary: The agent of n1 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes."}
-          - exp_labels: {severity: critical, job: strongroom, instance: n2}
-            exp_annotations: {summary: The agent of n2 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes."}
+          - exp_labels: {severity: warning, job: strongroom, instance: n1}
+            exp_annotations: {summary: The agent of n1 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes. See imagebuild help node-down."}
+          - exp_labels: {severity: warning, job: strongroom, instance: n2}
+            exp_annotations: {summary: The agent of n2 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes. See imagebuild help node-down."}
 
   - interval: 1m
     input_series:
@@ -189,7 +190,7 @@ tests:
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, check: upgrade-not-fallen-back, hostcheck_check_status: fail}
-            exp_annotations: {summary: The upgrade of n1 has failed, description: "The node has returned to its previous image. The control upgrade-not-fallen-back in its report names the bad image and the reason."}
+            exp_annotations: {summary: The upgrade of n1 has failed, description: "The node has returned to its previous image. The control upgrade-not-fallen-back in its report names the bad image and the reason. See imagebuild help upgrade-stopped."}
 
   # The agent of n2 repairs the fault.
   - interval: 1m
@@ -217,13 +218,13 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, check: ssh-absent}
-            exp_annotations: {summary: "The waiver for ssh-absent expires within two weeks, or has expired", description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image."}
+            exp_annotations: {summary: "The waiver for ssh-absent on n1 expires within two weeks, or has expired", description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image. See imagebuild help waivers."}
       - {alertname: StrongroomCertificateEnds, eval_time: 1m}
       - alertname: StrongroomCertificateEnds
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, certificate: node}
-            exp_annotations: {summary: The node certificate of n1 expires within two weeks}
+            exp_annotations: {summary: The node certificate of n1 expires within two weeks, description: "imagebuild status shows the date and the remedy: see imagebuild help expires-soon."}
 
   - interval: 1m
     input_series:
@@ -245,7 +246,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, role: admins}
-            exp_annotations: {summary: "A CA of the login role admins expires within 30 days, or has expired", description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: see imagebuild help change-root-ca."}
+            exp_annotations: {summary: "A CA of the login role admins that n1 has read expires within 30 days, or has expired", description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: see imagebuild help change-root-ca."}
       - {alertname: StrongroomRolesUnreadable, eval_time: 14m}
       - alertname: StrongroomRolesUnreadable
         eval_time: 15m
@@ -266,22 +267,22 @@ tests:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: "The licence of Vault Enterprise on n1 expires within a month, or has expired"
-              description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
+              description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed. See imagebuild help expires-soon."
 
   # The active node changes, and the figure with it. Another cluster is well, and hides nothing.
   - interval: 1m
     input_series:
-      - {series: 'hostcheck_node_info{job="strongroom", instance="n1", cluster="eu", node_id="a", seal="transit"}', values: '1x35'}
-      - {series: 'hostcheck_node_info{job="strongroom", instance="n2", cluster="us", node_id="b", seal="transit"}', values: '1x35'}
-      - {series: 'vault_autopilot_failure_tolerance{job="vault", instance="n1"}', values: '1x5 0x30'}
-      - {series: 'vault_autopilot_failure_tolerance{job="vault", instance="n2"}', values: '1x35'}
+      - {series: 'hostcheck_node_info{job="strongroom", instance="n1", cluster="eu", node_id="a", seal="transit"}', values: '1x45'}
+      - {series: 'hostcheck_node_info{job="strongroom", instance="n2", cluster="us", node_id="b", seal="transit"}', values: '1x45'}
+      - {series: 'vault_autopilot_failure_tolerance{job="vault", instance="n1"}', values: '1x5 0x40'}
+      - {series: 'vault_autopilot_failure_tolerance{job="vault", instance="n2"}', values: '1x45'}
     alert_rule_test:
-      - {alertname: StrongroomToleranceLow, eval_time: 10m}
+      - {alertname: StrongroomToleranceLow, eval_time: 30m}
       - alertname: StrongroomToleranceLow
-        eval_time: 18m
+        eval_time: 38m
         exp_alerts:
           - exp_labels: {severity: critical, cluster: eu}
-            exp_annotations: {summary: The cluster eu cannot survive another failure, description: "Autopilot's failure tolerance has been 0 for ten minutes. Do not remove a healthy node until it is 1 again."}
+            exp_annotations: {summary: The cluster eu cannot survive another failure, description: "Autopilot's failure tolerance has been 0 for half an hour. Do not remove a healthy node until it is 1 again: see imagebuild help node-down."}
 
   # The test's clock begins at 0, so old dates are negative. One member of eu knows of a recent copy.
   - interval: 5m
@@ -303,11 +304,11 @@ tests:
           - exp_labels: {severity: warning, cluster: eu, evidence: shares}
             exp_annotations:
               summary: "The cluster eu lacks recent evidence for a restore: shares"
-              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do."
+              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do. See imagebuild help recoverable."
           - exp_labels: {severity: warning, cluster: us, evidence: backup}
             exp_annotations:
               summary: "The cluster us lacks recent evidence for a restore: backup"
-              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do."
+              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do. See imagebuild help recoverable."
 
   # The leader's sinks: one has had no backup since the beginning, the other one gets one every hour; a node that led before knows of an older one. A
   # second cluster leads without any. The last rehearsal from one sink failed; what a node that leads no more says of it does not count.
@@ -333,7 +334,7 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:a is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
       - {alertname: StrongroomSnapshotNone, eval_time: 1h}
       - alertname: StrongroomSnapshotNone
         eval_time: 4h
@@ -341,7 +342,7 @@ tests:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
               summary: "n3 is the active node, and has found no backup of its cluster"
-              description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why."
+              description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why. See imagebuild help backup-fails."
       - {alertname: StrongroomRestoreFailed, eval_time: 9h}
       - alertname: StrongroomRestoreFailed
         eval_time: 12h
@@ -349,7 +350,7 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
             exp_annotations:
               summary: "The last rehearsal of a restore of eu from s3:b has failed"
-              description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason."
+              description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason. See imagebuild help restore-test."
 
   # No date in the future silences the alert: neither that of the active node (s3:a), nor that of a former one (s3:b, s3:c), not even once it has
   # arrived (s3:d). Nor does it raise the alert for a sink with a recent backup (s3:e).
@@ -374,19 +375,19 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:a is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:b is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:c"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:c is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:d"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:d is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
 
   # The active node n1 fails for one sink and finds another cluster's archives in it. What the former active node n2 knew does not count. The runs
   # of n3 fail before they reach a sink.
@@ -411,11 +412,11 @@ tests:
           - exp_labels: {severity: warning, instance: n1, sink: "s3:a"}
             exp_annotations:
               summary: "The backups of n1 have been failing for two hours"
-              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this."
+              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this. See imagebuild help backup-fails."
           - exp_labels: {severity: warning, instance: n3}
             exp_annotations:
               summary: "The backups of n3 have been failing for two hours"
-              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this."
+              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this. See imagebuild help backup-fails."
       - {alertname: StrongroomSnapshotIgnored, eval_time: 30m}
       - alertname: StrongroomSnapshotIgnored
         eval_time: 2h
@@ -505,11 +506,11 @@ tests:
           - exp_labels: {severity: warning, instance: n1, limit: memory, mount: auth/approle/}
             exp_annotations:
               summary: "Leases are filling the memory of n1, and the mount auth/approle/ adds the most"
-              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: imagebuild help leases."
+              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: see imagebuild help leases."
           - exp_labels: {severity: warning, instance: n2, limit: disk}
             exp_annotations:
               summary: "Leases are filling the disk of n2"
-              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: imagebuild help leases."
+              description: "Make the mount's clients reuse their tokens and secrets, shorten its TTLs and revoke unused leases, or use larger machines: see imagebuild help leases."
       - {alertname: StrongroomLeasesGrowing, eval_time: 15m}
 
   # n1 has a byte less than twice its database, and n2 has twice. n3 shares its file system with much else, and its database is small.
@@ -617,7 +618,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: Nothing is written to the audit file of n1
-              description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation."
+              description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation. See imagebuild help audit-devices."
 
   # A root token is used on one node, made on another. The counter of a third was already there.
   - interval: 1m
@@ -633,9 +634,9 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: A root token was used or created on n1, description: "To see the path, address and request id, run journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 on the log receiver. If nobody expected this, seal the cluster and investigate."}
+            exp_annotations: {summary: A root token was used or created on n1, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild node logs hostcheck-audit shows the path and the address. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
           - exp_labels: {severity: critical, instance: n2}
-            exp_annotations: {summary: A root token was used or created on n2, description: "To see the path, address and request id, run journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 on the log receiver. If nobody expected this, seal the cluster and investigate."}
+            exp_annotations: {summary: A root token was used or created on n2, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild node logs hostcheck-audit shows the path and the address. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
       - {alertname: StrongroomRootTokenUsed, eval_time: 30m}
 
   # The first refusal of its kind, a further one, an old one behind a silent agent, and a restart that the quorum forbids.
@@ -654,9 +655,9 @@ tests:
         eval_time: 32m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, result: forbidden}
-            exp_annotations: {summary: "The operator's API of n1 has refused a request: forbidden", description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients."}
+            exp_annotations: {summary: "The operator's API of n1 has refused a request: forbidden", description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients. See imagebuild help operator-api."}
           - exp_labels: {severity: warning, instance: n2, result: unauthenticated}
-            exp_annotations: {summary: "The operator's API of n2 has refused a request: unauthenticated", description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients."}
+            exp_annotations: {summary: "The operator's API of n2 has refused a request: unauthenticated", description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients. See imagebuild help operator-api."}
       - {alertname: StrongroomOperatorRefused, eval_time: 50m}
       - alertname: StrongroomOperatorCAEnds
         eval_time: 11m
@@ -677,9 +678,9 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n1, description: "hostcheck-audit.service is not running, or the file device does not use the format json."}
+            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n1, description: "hostcheck-audit.service is not running, or the file device does not use the format json. See imagebuild help root-token-used."}
           - exp_labels: {severity: warning, instance: n3}
-            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n3, description: "hostcheck-audit.service is not running, or the file device does not use the format json."}
+            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n3, description: "hostcheck-audit.service is not running, or the file device does not use the format json. See imagebuild help root-token-used."}
 
   # A receiver that is away, one that keeps up, one that comes back in time, and one that never was.
   - interval: 1m
@@ -697,9 +698,9 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: The journal of n1 is not being shipped, description: 'The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See hostcheck_journal_backlog_entries.'}
+            exp_annotations: {summary: The journal of n1 is not being shipped, description: "The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See imagebuild help logs."}
           - exp_labels: {severity: warning, instance: n4}
-            exp_annotations: {summary: The journal of n4 is not being shipped, description: 'The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See hostcheck_journal_backlog_entries.'}
+            exp_annotations: {summary: The journal of n4 is not being shipped, description: "The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See imagebuild help logs."}
 
   # n1 reaches both limits after one minute. n2 is current, and the support of n3 has ended.
   - interval: 1m
@@ -756,7 +757,7 @@ tests:
         eval_time: 16m
         exp_alerts:
           - exp_labels: {severity: warning, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod expires soon, or its renewal is overdue", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
+            exp_annotations: {summary: "tls.ca of prod expires soon, or its renewal is overdue, on n1, n2", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
       - {alertname: StrongroomExpiresSoon, eval_time: 30m}
       - alertname: StrongroomExpiryCritical
         eval_time: 16m
@@ -769,14 +770,14 @@ tests:
           - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
             exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
           - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired, on n1, n2", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
       - alertname: StrongroomExpiryCritical
         eval_time: 41m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
             exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
           - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
-            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired, on n1, n2", description: "imagebuild node status shows the nodes, the date and the remedy: see imagebuild help expires-soon."}
 
   # The alerts for single dates always fire. The warning yields to them for the same node and entry, and the critical alert does not.
   - interval: 1m
@@ -828,7 +829,7 @@ tests:
         eval_time: 181m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, name: tls.fallback.cert}
-            exp_annotations: {summary: "The date of tls.fallback.cert on n1 is unknown", description: "The node cannot read it. A fallback like that would fail when it is needed. imagebuild node status --expiry shows the reason."}
+            exp_annotations: {summary: "The date of tls.fallback.cert on n1 is unknown", description: "The node cannot read it. A fallback like that would fail when it is needed. imagebuild node status --expiry shows the reason. See imagebuild help expiry."}
       - {alertname: StrongroomSharesOutstanding, eval_time: 59m}
       - alertname: StrongroomSharesOutstanding
         eval_time: 61m

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
@@ -25,6 +26,15 @@ func (f *identityReader) readIfChanged(path string) (node.Identity, bool) {
 	}
 	f.modified = info.ModTime()
 	return id, true
+}
+
+// wasJustConfigured reports whether the services may still be adapting to a new node.hcl.
+func (a *Agent) wasJustConfigured() bool {
+	if a.Root == "" {
+		return false
+	}
+	_, noTrial := os.Stat(filepath.Join(a.Root, node.ReloadTrialPath))
+	return noTrial == nil || time.Since(a.identity.modified) < settleTime
 }
 
 // identify applies the node's identity when its file has changed. Until configure has succeeded there is none, and the credentials of

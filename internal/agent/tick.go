@@ -160,7 +160,7 @@ func (a *Agent) verify(ctx context.Context, stage control.Stage) *report.Documen
 	if ctx.Err() != nil {
 		return nil // interrupted by the shutdown, which makes controls unknown
 	}
-	a.Exporter.SetReport(d, a.settling())
+	a.Exporter.SetReport(d, a.settling() || a.wasJustConfigured())
 	if err := a.Journal.Report(d, a.sources...); err != nil {
 		a.Log.WarnContext(ctx, "cannot write to the journal", "error", err)
 	}

@@ -18,6 +18,8 @@ const (
 	// GenerateRootPath exists while the server allows generate-root without a token. systemd removes it when the
 	// server stops.
 	GenerateRootPath = "/run/hostcheck/generate-root"
+	// OwnInitPath is written just before the bootstrap or a restore initialises the server. Its time identifies their root token.
+	OwnInitPath = "/run/hostcheck/own-init"
 	// RecoveryModePath exists while the server runs in recovery mode. systemd removes it when the server stops.
 	RecoveryModePath = "/run/hostcheck/recovery-mode"
 	// KeptConfigPath contains a node.hcl that is used instead of the source's, until the source changes.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/bargauge"
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
@@ -59,6 +60,25 @@ func info(labels, family string) string {
 	return ` * on (job, instance) group_left (` + labels + `) ` + family + `{job="$job"}`
 }
 
+// serverState selects from the recording rule that also knows the nodes which do not answer.
+func serverState(matchers string) string {
+	return `instance:hostcheck_server_state:info{cluster=~"$cluster", ` + matchers + `}`
+}
+
+// ofServer keeps the server's own metrics of the selected clusters, and labels them with the agent's name for the cluster.
+func ofServer(expression string) string {
+	return expression + ` * on (instance) group_left (cluster) hostcheck_node_info{job="$job", cluster=~"$cluster"}`
+}
+
+// named gives the label node the value of instance where the scrape job has not set it, if the legend needs it.
+func named(expression, legend string) string {
+	if !strings.Contains(legend, "{{node}}") {
+		return expression
+	}
+	both := `label_join(` + expression + `, "node", " ", "node", "instance")`
+	return `label_replace(` + both + `, "node", "$1", "node", " ?([^ ]+).*")`
+}
+
 func build() (dashboard.Dashboard, error) {
 	text := func(s string) dashboard.StringOrArrayOfString {
 		return dashboard.StringOrArrayOfString{String: cog.ToPtr(s)}
@@ -80,7 +100,22 @@ func build() (dashboard.Dashboard, error) {
 			Refresh(dashboard.VariableRefreshOnDashboardLoad).Multi(true).IncludeAll(true).AllValue(".*").
 			Current(dashboard.VariableOption{Text: text("All"), Value: text("$__all")}))
 
-	d = d.WithRow(dashboard.NewRowBuilder("Overview")).
+	d = d.WithRow(dashboard.NewRowBuilder("Service")).
+		WithPanel(names("Active node", "The node that answers the clients of each cluster.", serverState(`state="active"`), good, "NONE", bad)).
+		WithPanel(number("Clusters down", "Clusters that have started, and have no active node. This needs the recording rules.", `count(cluster:hostcheck_outage:info{cluster=~"$cluster"}) or vector(0)`, good, bad)).
+		WithPanel(names("Sealed nodes", "They serve nobody and cast no vote until they are unsealed.", serverState(`state="sealed"`), bad, "None", good)).
+		WithPanel(number("Nodes not serving", "Nodes that are sealed, down, cut off or unreachable.", `count(`+serverState(`state!~"active|standby|unreported"`)+`) or vector(0)`, good, bad)).
+		WithPanel(lines("Errors", "Responses a second with a status of 4xx or 5xx, and requests that the audit devices have refused. Older servers count only the latter.", 8, "reqps",
+			query(`sum by (cluster, type) (`+ofServer(`rate(vault_core_response_status_code{type=~"4xx|5xx"}[5m])`)+`)`, "{{cluster}} {{type}}")).
+			WithTarget(query(`sum by (cluster) (`+ofServer(`rate(vault_audit_log_request_failure[5m])`)+`)`, "{{cluster}} refused by audit").RefId("B"))).
+		WithPanel(lines("Latency", "Mean and 99th percentile of the time that a request takes in the server, without logins.", 8, "ms",
+			query(`sum by (cluster) (`+ofServer(`rate(vault_core_handle_request_sum[5m])`)+`) / sum by (cluster) (`+ofServer(`rate(vault_core_handle_request_count[5m])`)+`)`, "{{cluster}} mean")).
+			WithTarget(query(`max by (cluster) (`+ofServer(`vault_core_handle_request{quantile="0.99"}`)+`)`, "{{cluster}} 99 %").RefId("B"))).
+		WithPanel(lines("Requests", "Requests and logins a second.", 8, "reqps",
+			query(`sum by (cluster) (`+ofServer(`rate(vault_core_handle_request_count[5m])`)+`)`, "{{cluster}} requests")).
+			WithTarget(query(`sum by (cluster) (`+ofServer(`rate(vault_core_handle_login_request_count[5m])`)+`)`, "{{cluster}} logins").RefId("B")))
+
+	d = d.WithRow(dashboard.NewRowBuilder("Verification")).
 		WithPanel(number("Nodes", "Nodes whose agent exports metrics.", `count(`+here(`hostcheck_gate_open{job="$job"}`)+`)`, neutral, neutral)).
 		WithPanel(number("Not passing", "Nodes whose last verification failed or was inconclusive (fail or unknown).", `count(`+here(`(hostcheck_verdict{job="$job", hostcheck_verdict="pass"} == 0)`)+`) or vector(0)`, good, bad)).
 		WithPanel(number("Gates closed", "Nodes on which the gate keeps Vault or OpenBao from starting.", `count(`+here(`(hostcheck_gate_open{job="$job"} == 0)`)+`) or vector(0)`, good, bad)).
@@ -90,7 +125,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(stacked("Nodes by verdict", "Result of the last verification. Nodes whose agent is down are missing.", 12,
 			query(`sum by (hostcheck_verdict) (`+here(`hostcheck_verdict{job="$job"}`)+`)`, "{{hostcheck_verdict}}"))).
 		WithPanel(listing("Failed and unknown controls", "The reason and the fix are in the node's /report.", 12,
-			`sum by (instance, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
+			`sum by (instance, node, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Drift")).
 		WithPanel(lines("Failed and unknown controls", "Number of nodes for each control.", 12, "short",
@@ -98,7 +133,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(lines("Drift", "Number of times that a control stopped passing, in five minutes.", 12, "short",
 			query(`sum by (check) (`+here(`increase(hostcheck_drift_total{job="$job"}[5m])`)+`) > 0`, "{{check}}"))).
 		WithPanel(states("Verdict of each node", "Select a single cluster if there are many nodes.", 24,
-			query(here(`(hostcheck_verdict{job="$job", hostcheck_verdict="pass"})`), "{{instance}}")))
+			query(here(`(hostcheck_verdict{job="$job", hostcheck_verdict="pass"})`), "{{node}}")))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Images and clusters")).
 		WithPanel(lines("Nodes by image", "More than one version in a cluster: a rollout is in progress or has stopped.", 8, "short",
@@ -108,7 +143,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(lines("Nodes by join state", "A node that has joined its cluster is ready.", 8, "short",
 			query(`sum by (hostcheck_join_state) (`+here(`hostcheck_join_state{job="$job"}`)+`) > 0`, "{{hostcheck_join_state}}"))).
 		WithPanel(lines("Failure tolerance", "Number of nodes that the cluster can lose, from autopilot (the server's own metrics).", 8, "short",
-			query(`max by (job) (vault_autopilot_failure_tolerance)`, "{{job}}"))).
+			query(`max by (cluster) (`+ofServer(`vault_autopilot_failure_tolerance`)+`)`, "{{cluster}}"))).
 		WithPanel(lines("Age of the newest snapshot", "For each sink, reported by the active node.", 8, "s",
 			query(`time() - max by (sink) (`+here(`hostcheck_snapshot_taken_timestamp_seconds{job="$job"}`)+`)`, "{{sink}}"))).
 		WithPanel(lines("Failed snapshots", "1 if the last snapshot failed for the sink.", 8, "short",
@@ -116,9 +151,9 @@ func build() (dashboard.Dashboard, error) {
 
 	d = d.WithRow(dashboard.NewRowBuilder("Disks")).
 		WithPanel(lines("Partitions", "Share of the file system that is used, for the ten fullest partitions.", 12, "percentunit",
-			query(`topk(10, `+here(`(1 - hostcheck_filesystem_avail_bytes{job="$job"} / hostcheck_filesystem_size_bytes{job="$job"})`)+`)`, "{{instance}} {{partition}}")).Max(1)).
+			query(`topk(10, `+here(`(1 - hostcheck_filesystem_avail_bytes{job="$job"} / hostcheck_filesystem_size_bytes{job="$job"})`)+`)`, "{{node}} {{partition}}")).Max(1)).
 		WithPanel(lines("Database", "Size of the server's database, top five nodes. Keep twice as much space free for a restore.", 12, "bytes",
-			query(`topk(5, `+here(`hostcheck_database_size_bytes{job="$job"}`)+`)`, "{{instance}}")))
+			query(`topk(5, `+here(`hostcheck_database_size_bytes{job="$job"}`)+`)`, "{{node}}")))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Expiry")).
 		WithPanel(days("Needs attention", "Time left for whatever expires soon, or is overdue for its renewal.",
@@ -127,7 +162,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(days("CAs", "Days until they expire, for the next ten.",
 			`bottomk(10, min by (name) (`+here(`hostcheck_expiry_timestamp_seconds{job="$job", kind="ca", state!="unknown"}`)+`) - time())`, "{{name}}")).
 		WithPanel(days("Certificates", "Days until they expire, for the next ten.",
-			`bottomk(10, (`+here(`hostcheck_tls_expiry_timestamp_seconds{job="$job"}`)+`) - time())`, "{{instance}} {{certificate}}")).
+			`bottomk(10, (`+here(`hostcheck_tls_expiry_timestamp_seconds{job="$job"}`)+`) - time())`, "{{node}} {{certificate}}")).
 		WithPanel(days("Waivers", "Days until the waiver of a control expires, for the next ten.",
 			`bottomk(10, min by (check) (`+here(`hostcheck_waiver_expiry_timestamp_seconds{job="$job"}`)+`) - time())`, "{{check}}"))
 
@@ -135,9 +170,9 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(lines("Duration of a verification", "99th percentile over all nodes.", 8, "s",
 			query(`histogram_quantile(0.99, sum by (le) (`+here(`rate(hostcheck_run_duration_seconds_bucket{job="$job"}[5m])`)+`))`, "99 %"))).
 		WithPanel(lines("Memory", "Resident memory of the agent, top five nodes.", 8, "bytes",
-			query(`topk(5, `+here(`process_resident_memory_bytes{job="$job"}`)+`)`, "{{instance}}"))).
+			query(`topk(5, `+here(`process_resident_memory_bytes{job="$job"}`)+`)`, "{{node}}"))).
 		WithPanel(lines("CPU", "Share of one core that the agent uses, top five nodes.", 8, "percentunit",
-			query(`topk(5, `+here(`rate(process_cpu_seconds_total{job="$job"}[5m])`)+`)`, "{{instance}}")))
+			query(`topk(5, `+here(`rate(process_cpu_seconds_total{job="$job"}[5m])`)+`)`, "{{node}}")))
 	built, err := d.Build()
 	if err != nil {
 		return built, err
@@ -155,7 +190,7 @@ func build() (dashboard.Dashboard, error) {
 }
 
 func query(expression, legend string) *prometheus.DataqueryBuilder {
-	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(expression).RefId("A").LegendFormat(legend).Range()
+	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(named(expression, legend)).RefId("A").LegendFormat(legend).Range()
 }
 
 func instant(expression string) *prometheus.DataqueryBuilder {
@@ -174,6 +209,15 @@ func number(title, description, expression, none, some string) *stat.PanelBuilde
 		Thresholds(threshold(none, some, 1)).WithTarget(instant(expression))
 }
 
+// names shows the nodes of a result in one colour, or a text in another if there are none.
+func names(title, description, expression, color, none, noneColor string) *stat.PanelBuilder {
+	const legend = "{{node}}"
+	orNone := named(expression, legend) + ` or on () label_replace(vector(0), "node", "` + none + `", "", "")`
+	return stat.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(8).Height(4).
+		GraphMode(common.BigValueGraphModeNone).ColorMode(common.BigValueColorModeBackground).TextMode(common.BigValueTextModeName).
+		Thresholds(threshold(noneColor, color, 1)).WithTarget(instant(orNone).LegendFormat(legend))
+}
+
 func lines(title, description string, width uint32, unit string, q *prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return timeseries.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(width).Height(8).
 		Unit(unit).Min(0).LineWidth(2).WithTarget(q)
@@ -190,10 +234,10 @@ func stacked(title, description string, width uint32, q *prometheus.DataqueryBui
 
 func listing(title, description string, width uint32, expression string) *table.PanelBuilder {
 	return table.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(width).Height(8).
-		WithTarget(instant(expression).Format(prometheus.PromQueryFormatTable)).
+		WithTarget(instant(named(expression, "{{node}}")).Format(prometheus.PromQueryFormatTable)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
-			"excludeByName": map[string]bool{"Time": true, "Value": true},
-			"renameByName":  map[string]string{"instance": "Node", "check": "Control", "hostcheck_check_status": "Outcome"},
+			"excludeByName": map[string]bool{"Time": true, "Value": true, "instance": true},
+			"renameByName":  map[string]string{"node": "Node", "check": "Control", "hostcheck_check_status": "Outcome"},
 		}})
 }
 
@@ -208,5 +252,5 @@ func states(title, description string, width uint32, q *prometheus.DataqueryBuil
 func days(title, description, expression, legend string) *bargauge.PanelBuilder {
 	return bargauge.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(12).Height(8).
 		Unit("s").Min(0).Orientation(common.VizOrientationHorizontal).
-		Thresholds(threshold(bad, good, 14*86400)).WithTarget(instant(expression).LegendFormat(legend))
+		Thresholds(threshold(bad, good, 14*86400)).WithTarget(instant(named(expression, legend)).LegendFormat(legend))
 }

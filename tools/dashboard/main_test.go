@@ -18,11 +18,13 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/cog/plugins"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 
+	"github.com/strongroom/strongroom/docs/monitoring"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
@@ -83,7 +85,7 @@ func queries(t *testing.T) map[string]string {
 	var d struct {
 		Panels []struct {
 			Type, Title string
-			Targets     []struct{ Expr string }
+			Targets     []struct{ Expr, RefID string }
 		}
 	}
 	if err := json.Unmarshal(text, &d); err != nil {
@@ -92,7 +94,7 @@ func queries(t *testing.T) map[string]string {
 	found := map[string]string{}
 	for _, p := range d.Panels {
 		for _, target := range p.Targets {
-			found[p.Title+" ("+p.Type+")"] = strings.NewReplacer("$job", "strongroom", "$cluster", ".*").Replace(target.Expr)
+			found[p.Title+" ("+p.Type+") "+target.RefID] = strings.NewReplacer("$job", "strongroom", "$cluster", ".*").Replace(target.Expr)
 		}
 	}
 	if len(found) < 15 {
@@ -105,6 +107,7 @@ func queries(t *testing.T) map[string]string {
 func TestPanelsHaveData(t *testing.T) {
 	e := telemetry.NewExporter(telemetry.Build{Version: "v1", Revision: "c0ffee"})
 	e.SetGate(true)
+	e.ExportServerState(func() telemetry.ServerState { return telemetry.ServerState{State: "sealed", HasJoined: true} })
 	e.SetNode(telemetry.Node{ID: "i-1", Cluster: "prod", Seal: "transit"})
 	e.SetExpiring(func() []expiry.Entry {
 		return []expiry.Entry{{Kind: expiry.CA, Name: "tls.ca", State: expiry.Warning, Expires: time.Now().Add(expiry.Day)}}
@@ -127,20 +130,31 @@ func TestPanelsHaveData(t *testing.T) {
 	t.Cleanup(server.Close)
 	vault := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "# TYPE vault_autopilot_failure_tolerance gauge\nvault_autopilot_failure_tolerance 1\n")
+		for _, name := range []string{"request_sum", "request_count", "login_request_count", `request{quantile="0.99"}`} {
+			fmt.Fprintln(w, "vault_core_handle_"+name, time.Now().Unix())
+		}
+		fmt.Fprint(w, "vault_audit_log_request_failure 0\nvault_core_response_status_code{code=\"403\",type=\"4xx\"} 1\n")
 	}))
 	t.Cleanup(vault.Close)
 	address := func(s *httptest.Server) string { return strings.TrimPrefix(s.URL, "http://") }
+	rules := filepath.Join(t.TempDir(), monitoring.RulesFile)
+	must.NoError(t, os.WriteFile(rules, []byte(strings.ReplaceAll(monitoring.Rules, "interval: 15s", "interval: 1s")), 0o600))
 	prometheus := promtest.Start(t, fmt.Sprintf(`global: {scrape_interval: 1s}
+rule_files: [%q]
 scrape_configs:
   - {job_name: strongroom, static_configs: [{targets: [%q]}]}
   - {job_name: vault, static_configs: [{targets: [%q]}]}
-`, address(server), address(vault)), filepath.Join(t.TempDir(), "data"))
+`, rules, address(server), address(vault)), filepath.Join(t.TempDir(), "data"))
 
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 	defer cancel()
 	await(ctx, t, prometheus, "the agent's first page", `hostcheck_drift_total{check="memory-swap-off"} == 0`)
 	judge(control.Fail, check.Fail)
-	for panel, expression := range queries(t) {
+	all := queries(t)
+	await(ctx, t, prometheus, "the sealed node", fmt.Sprintf(`(%s) and on (node) label_replace(vector(1), "node", %q, "", "")`, all["Sealed nodes (stat) A"], address(server)))
+	await(ctx, t, prometheus, "the outage", "("+all["Clusters down (stat) A"]+") == 1")
+	await(ctx, t, prometheus, "the lack of an active node", "("+all["Active node (stat) A"]+") == 0")
+	for panel, expression := range all {
 		await(ctx, t, prometheus, panel, expression)
 	}
 }

@@ -24,10 +24,15 @@ node:
   hostcheck_rekey_torn:
   hostcheck_shares_outstanding:
   hostcheck_tls_expiry_timestamp_seconds:
+  hostcheck_tls_fallback:
   hostcheck_role_missing_cas:
   hostcheck_role_ca_expiry_timestamp_seconds:
   hostcheck_roles_readable:
   hostcheck_node_info:
+  hostcheck_server_state: >-
+    The states are `active`, `standby`, `leaderless`, `sealed`, `uninitialized`, `removed`, `recovery`, `down`, and `unknown` for a
+    server that does not respond.
+  hostcheck_has_joined:
   hostcheck_server_info:
   hostcheck_server_support: The states are `supported`, `ended` and `unknown`.
   hostcheck_server_support_end_timestamp_seconds:

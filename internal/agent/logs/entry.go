@@ -10,12 +10,13 @@ import (
 // RootUse is a request with a root token, or the creation of one.
 type RootUse struct {
 	At        time.Time
-	Made      bool   // a root token was created; otherwise one was used
-	Operation string // "read", "update", …
-	Path      string // of the request; not secret, since the audit log has it in plain text
-	Remote    string // address of the client
-	Request   string // id of the request, with which to find it in the audit log
-	Refused   bool   // the server responded with an error
+	Issued    time.Time // of the token that was used; zero if the entry does not say
+	Made      bool      // a root token was created; otherwise one was used
+	Operation string    // "read", "update", …
+	Path      string    // of the request; not secret, since the audit log has it in plain text
+	Remote    string    // address of the client
+	Request   string    // id of the request, with which to find it in the audit log
+	Refused   bool      // the server responded with an error
 }
 
 // entry is the part of an audit log entry (format json) that is needed here.
@@ -40,6 +41,7 @@ type entry struct {
 // identity is a token in the audit log, which does not hash its policies.
 type identity struct {
 	Policies []string
+	Issued   string `json:"token_issue_time"`
 }
 
 func (i *identity) root() bool { return i != nil && slices.Contains(i.Policies, "root") }
@@ -89,7 +91,11 @@ func readEntry(line []byte) (use *RootUse, understood bool) {
 	if !used && !made {
 		return nil, true
 	}
-	return &RootUse{At: e.Time, Made: made, Operation: clip(e.Request.Operation), Path: clip(e.Request.Path), Remote: clip(e.Request.RemoteAddress),
+	var issued time.Time
+	if used {
+		issued, _ = time.Parse(time.RFC3339, e.Auth.Issued)
+	}
+	return &RootUse{At: e.Time, Issued: issued, Made: made, Operation: clip(e.Request.Operation), Path: clip(e.Request.Path), Remote: clip(e.Request.RemoteAddress),
 		Request: clip(e.Request.ID), Refused: e.Error != ""}, true
 }
 

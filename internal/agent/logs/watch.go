@@ -68,6 +68,7 @@ func ReadCounters(path string) (*Counters, error) {
 type Watcher struct {
 	File     string // of the audit log
 	Counters string // counters file
+	OwnInit  string // the announcement of Strongroom's own initialisation, whose root token is not reported
 	// Event reports a use. more is the number of further uses since the last event.
 	Event func(use RootUse, more int)
 	Log   *slog.Logger
@@ -131,7 +132,7 @@ func (w *Watcher) poll() error {
 		if !understood {
 			w.counters.Unreadable++
 		}
-		if use != nil {
+		if use != nil && !w.isOwnRoot(*use) {
 			w.count(*use)
 		}
 	})

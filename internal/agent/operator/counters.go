@@ -21,6 +21,8 @@ const CountersPath = "/run/hostcheck-operator/counters.json"
 type Counters struct {
 	Requests []Count   `json:"requests"`  // since the boot
 	CAExpiry time.Time `json:"ca_expiry"` // of the operators' CA that is valid longest
+	// LastRefusal is the time of the last request that was not authenticated, forbidden, repeated or too large.
+	LastRefusal time.Time `json:"last_refusal,omitzero"`
 	// Reached counts the requests that came from other machines, with a valid certificate. The trial of an image waits
 	// for it to rise.
 	Reached uint64 `json:"reached,omitempty"`

@@ -25,6 +25,8 @@ const (
 	Stage    = "stage"   // writes an image to the idle slot
 	Upgrade  = "upgrade" // reboots into the staged image, on trial
 
+	ExpectInit = "expect-init" // announces that a restore initialises the empty server, so that its root token raises no alert
+
 	SetClock = "set-clock" // sets a clock that follows no time server
 
 	// These require issuer "cluster" in node.hcl.
@@ -137,6 +139,7 @@ func Operations() []Operation {
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},
 		{Stop, Admin, Destroys, "control", 5 * time.Minute},
+		{ExpectInit, Admin, Changes, "control", time.Minute},
 
 		{SetClock, Admin, Destroys, "control", time.Minute},
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},

@@ -69,10 +69,22 @@ type NodeStatus struct {
 	// RootTokens are the names of those that the active node has found. Nodes of earlier releases report none.
 	RootTokens []string `json:"root_tokens,omitempty"`
 
+	// Warnings are absent on nodes of earlier releases.
+	Warnings []Warning `json:"warnings,omitempty"`
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
 	Problems []string `json:"problems,omitempty"`
 }
+
+// Warning is the condition of an alert that the other fields of the status do not show.
+type Warning struct {
+	Alert string `json:"alert"`
+	Text  string `json:"text"`  // completes the sentence "On NODE, "
+	Topic string `json:"topic"` // of imagebuild help
+}
+
+// String completes the sentence "On NODE, ".
+func (w Warning) String() string { return w.Text + ": see imagebuild help " + w.Topic }
 
 // Image identifies what the node has booted.
 type Image struct {

@@ -62,6 +62,7 @@ func TestPrometheusExamples(t *testing.T) {
 // Each rule for Prometheus does what its own test wants, every alert has one, and what they ask for is on the page.
 func TestPrometheusRules(t *testing.T) {
 	const dir = "../../../docs/monitoring"
+	const serviceTests = "strongroom.service.rules.test.yml"
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
@@ -69,7 +70,7 @@ func TestPrometheusRules(t *testing.T) {
 		}
 		return string(text)
 	}
-	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml"), documentation(t, "reference/metrics.md")
+	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml")+read(serviceTests), documentation(t, "reference/metrics.md")
 	for _, match := range regexp.MustCompile(`(?m)- (?:alert|record): (\S+)$`).FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, match[1]) {
 			t.Errorf("%s has no test", match[1])
@@ -85,7 +86,7 @@ func TestPrometheusRules(t *testing.T) {
 	if err != nil {
 		t.Skip("needs Debian's package prometheus (make deps)")
 	}
-	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml", "strongroom.aliases.rules.test.yml")
+	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml", serviceTests, "strongroom.aliases.rules.test.yml")
 	test.Dir = dir
 	if out, err := test.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

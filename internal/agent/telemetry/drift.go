@@ -2,7 +2,9 @@ package telemetry
 
 import (
 	"maps"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -13,10 +15,26 @@ import (
 // drift counts the controls that stop passing. update is called by one goroutine.
 type drift struct {
 	passed map[string]bool
-	total  *prometheus.CounterVec
+	// tentative are the controls that have begun to pass while the node was settling, and have not passed since it has.
+	tentative map[string]bool
+	total     *prometheus.CounterVec
 
-	mu  sync.Mutex
-	new map[string]int // by control, since take
+	mu   sync.Mutex
+	new  map[string]int       // by control, since take
+	last map[string]time.Time // by control
+}
+
+// since returns the controls that have drifted after a time, sorted.
+func (d *drift) since(t time.Time) (controls []string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for id, last := range d.last {
+		if last.After(t) {
+			controls = append(controls, id)
+		}
+	}
+	slices.Sort(controls)
+	return controls
 }
 
 // take returns the drift since the last call, by control.
@@ -29,8 +47,10 @@ func (d *drift) take() map[string]int {
 
 func newDrift() *drift {
 	return &drift{
-		passed: map[string]bool{},
-		new:    map[string]int{},
+		passed:    map[string]bool{},
+		tentative: map[string]bool{},
+		new:       map[string]int{},
+		last:      map[string]time.Time{},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "hostcheck_drift_total",
 			Help: "Number of times that a control stopped passing since the agent started.",
@@ -46,13 +66,20 @@ func (d *drift) update(doc *report.Document, settling bool) {
 		case c.Outcome == control.Pass:
 			if !d.passed[c.ID] {
 				d.passed[c.ID] = true
+				d.tentative[c.ID] = settling && doc.Stage != control.StageBoot
 				d.total.WithLabelValues(c.ID) // a series that starts at 0 has an increase from the first drift on
 			}
+			if !settling {
+				d.tentative[c.ID] = false
+			}
+		case needsAttention(c.Outcome) && d.tentative[c.ID] && settling: // such as a service that starts, and then exits
+			d.passed[c.ID] = false
 		case needsAttention(c.Outcome) && d.passed[c.ID] && !settling:
 			d.passed[c.ID] = false
 			d.total.WithLabelValues(c.ID).Inc()
 			d.mu.Lock()
 			d.new[c.ID]++
+			d.last[c.ID] = time.Now()
 			d.mu.Unlock()
 		}
 	}

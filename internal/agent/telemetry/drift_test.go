@@ -3,6 +3,7 @@ package telemetry_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -41,5 +42,28 @@ func TestDrift(t *testing.T) {
 	}
 	if strings.Contains(get(h, "GET", "/metrics").Body.String(), `hostcheck_drift_total{check="memory-swap-off"}`) {
 		t.Error("a control that never passed has drifted")
+	}
+}
+
+// The shipper of an image without a receiver looks alive for a moment.
+func TestControlThatPassedOnlyWhileSettlingHasNotDrifted(t *testing.T) {
+	e := telemetry.NewExporter(telemetry.Build{})
+	verify := func(o control.Outcome, settling bool) {
+		e.SetReport(document(func(d *report.Document) {
+			d.Stage = control.StageRun
+			d.Started = time.Now()
+			d.Controls[2].Outcome = o
+		}), settling)
+	}
+	verify(control.Pass, true)
+	verify(control.Fail, true)
+	verify(control.Fail, false)
+	if got := e.Warnings(time.Now()); len(got) > 0 {
+		t.Errorf("got %v", got)
+	}
+	verify(control.Pass, true)
+	verify(control.Fail, false)
+	if got := e.Warnings(time.Now()); len(got) != 1 {
+		t.Errorf("a failure after the settling has the warnings %v", got)
 	}
 }

@@ -26,6 +26,7 @@ type Exporter struct {
 	registry  *prometheus.Registry
 	report    atomic.Pointer[report.Document]
 	gateOpen  atomic.Bool
+	wasActive atomic.Bool // the server, at the last scrape
 	join      atomic.Pointer[Join]
 	node      atomic.Pointer[Node]
 	server    atomic.Pointer[Server]
@@ -45,6 +46,9 @@ type Exporter struct {
 	drift     *drift
 	watched   watched
 	traffic   traffic
+	failures  auditFailures
+	dataTrend trend
+	operator  atomic.Pointer[operatorCounters]
 	expiry    tlsDates
 	expiring  atomic.Pointer[func() []expiry.Entry]
 	runs      atomic.Uint64 // verifications by this agent
@@ -72,8 +76,8 @@ func NewExporter(build Build) *Exporter {
 	return e
 }
 
-// SetReport replaces the report with one that this agent made, and counts the run. settling is true while the server is starting: a
-// control that fails then has not drifted.
+// SetReport replaces the report with one that this agent made, and counts the run. settling is true while the server is starting, or
+// a new node.hcl is being applied: a control that fails only then has not drifted.
 func (e *Exporter) SetReport(d *report.Document, settling bool) {
 	e.duration.Observe(d.Seconds)
 	e.drift.update(d, settling)
@@ -186,7 +190,9 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		r.collect(ch)
 	}
 	e.collectLeases(ch)
-	e.readStorage().collect(ch)
+	storage := e.readStorage()
+	storage.collect(ch)
+	e.dataTrend.add(time.Now(), storage.Filesystems["data"])
 	for name, t := range e.expiry.all() {
 		gauge(tlsExpiry, seconds(t), name)
 	}

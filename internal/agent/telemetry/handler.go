@@ -55,7 +55,7 @@ func (e *Exporter) Handler(probes Probes, access *Access, log *slog.Logger) http
 	}
 	mux.Handle("GET /metrics", access.guardAgent(promhttp.HandlerFor(e.registry, options)))
 	mux.Handle("GET "+failuresPath, access.guardAgent(promhttp.HandlerFor(e.gatherFailures(), options)))
-	mux.Handle("GET /metrics/server", access.guardServer(serverMetrics(probes.ServerMetrics, log)))
+	mux.Handle("GET /metrics/server", access.guardServer(serverMetrics(probes.ServerMetrics, &e.failures, log)))
 	mux.Handle("GET /report", access.guardAgent(e.reports(log)))
 	mux.Handle("GET /attest", access.guardAgent(e.attestations(probes.Attest, log)))
 	mux.Handle("GET "+quorum.DrainPath, access.guardOthers(drains(probes.Drain)))

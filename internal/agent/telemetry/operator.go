@@ -17,7 +17,11 @@ var (
 type operatorCounters struct{ path string }
 
 // ExportOperator adds the metrics of the operator's API. They are absent while the API is off. Call it once.
-func (e *Exporter) ExportOperator(path string) { e.registry.MustRegister(operatorCounters{path}) }
+func (e *Exporter) ExportOperator(path string) {
+	counters := operatorCounters{path}
+	e.operator.Store(&counters)
+	e.registry.MustRegister(counters)
+}
 
 func (operatorCounters) Describe(ch chan<- *prometheus.Desc) {
 	ch <- operatorRequests

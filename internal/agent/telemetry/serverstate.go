@@ -1,6 +1,12 @@
 package telemetry
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+)
 
 // ServerState is what the alerts about the service depend on.
 type ServerState struct {
@@ -13,11 +19,14 @@ var (
 	hasJoined   = desc("hostcheck_has_joined", "1 if the node has been a member of a cluster; 0 if it still waits for its first.")
 )
 
-type serverStates struct{ read func() ServerState }
+type serverStates struct {
+	read      func() ServerState
+	wasActive *atomic.Bool
+}
 
 // ExportServerState adds the metrics for which each scrape asks the server. Call it once.
 func (e *Exporter) ExportServerState(read func() ServerState) {
-	e.registry.MustRegister(serverStates{read})
+	e.registry.MustRegister(serverStates{read, &e.wasActive})
 }
 
 func (serverStates) Describe(ch chan<- *prometheus.Desc) {
@@ -27,6 +36,7 @@ func (serverStates) Describe(ch chan<- *prometheus.Desc) {
 
 func (s serverStates) Collect(ch chan<- prometheus.Metric) {
 	now := s.read()
+	s.wasActive.Store(now.State == operator.ServerActive)
 	ch <- newGauge(serverState, 1, now.State)
 	ch <- newGauge(hasJoined, boolValue(now.HasJoined))
 }

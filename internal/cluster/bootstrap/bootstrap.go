@@ -53,6 +53,7 @@ type Options struct {
 	StateDir  string          // where the agent marks this node as a member; empty: nowhere
 	Directory string          // for progress and report, on the data partition
 	KeyPath   string          // of the key that encrypts the root token, on a tmpfs
+	InitPath  string          // see [node.OwnInitPath]; empty: nowhere
 	LockPath  string          // lock file of the join
 	LockStore LockStore       // lock shared by the candidates; nil: node.hcl has no lock_store block
 	Print     func(string)

@@ -178,6 +178,7 @@ func (r *run) initServer(ctx context.Context, seal string) (initResponse, error)
 		}
 		request[map[bool]string{true: "pgp_keys", false: "recovery_pgp_keys"}[shamir(seal)]] = keys
 	}
+	r.announceInit()
 	var raw json.RawMessage
 	defer func() { clear(raw) }()
 	if err := r.Server.Do(ctx, vault.Request{Method: http.MethodPut, Path: "sys/init", Body: request}, &raw); err != nil {

@@ -71,6 +71,16 @@ func encrypt(to age.Recipient, secret []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
+// announceInit keeps the root token of the following initialisation from raising an alert. A failure costs only that alert.
+func (r *run) announceInit() {
+	if r.InitPath == "" {
+		return
+	}
+	if err := atomicfile.WriteFile(r.InitPath, nil, 0o644); err != nil {
+		r.Print("the root token of this bootstrap will raise an alert: " + err.Error())
+	}
+}
+
 // rootToken returns the root token of this run, of an earlier one, or a new one from the key holders.
 func (r *run) rootToken(ctx context.Context) ([]byte, error) {
 	if len(r.root) > 0 {

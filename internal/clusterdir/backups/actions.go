@@ -37,6 +37,9 @@ func (s *restorer) initialise(ctx context.Context, _ clusterdir.View, t target) 
 		return err
 	}
 	s.Say("Initialising " + t.Name + " with temporary keys, which are kept encrypted in " + s.Dir.Path(ProgressFile) + ".")
+	if err := t.change(ctx, operator.ExpectInit, struct{}{}); err != nil { // The image may be older, and the restore must go on.
+		s.Say("The temporary root token of this restore may raise the alert StrongroomRootTokenUsed.")
+	}
 	request := map[string]int{"recovery_shares": 1, "recovery_threshold": 1}
 	if s.Provider.Cluster().NeedsHolders {
 		request = map[string]int{"secret_shares": 1, "secret_threshold": 1}

@@ -39,7 +39,7 @@ func (d *draft) addCompanions() error {
 		}
 		d.files[name] = content.Bytes()
 	}
-	files, err := derived.Facts{Cluster: d.settings.Name, Hostname: d.settings.Hostname, Discovery: d.platform.Discovery}.Monitoring()
+	files, err := derived.Facts{Cluster: d.settings.Cluster, Hostname: d.settings.Hostname, Discovery: d.platform.Discovery}.Monitoring()
 	maps.Copy(d.files, files)
 	return err
 }

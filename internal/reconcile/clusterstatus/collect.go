@@ -49,6 +49,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkGroup(ctx)
 	c.checkNodes(ctx)
 	c.checkBlocked()
+	c.collectWarnings()
 	c.checkExpiry()
 	proofs := shares.Prove(ctx, r, v)
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)

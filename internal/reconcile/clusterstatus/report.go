@@ -52,6 +52,7 @@ type Report struct {
 	Vulnerabilities *Vulnerabilities  `json:"vulnerabilities,omitempty"` // nil without a scan
 	Directory       Comparison        `json:"directory"`
 	Tasks           []clusterdir.Task `json:"tasks"` // the most urgent first
+	Warnings        []Warning         `json:"warnings,omitempty"`
 	Blocked         *Blocked          `json:"blocked,omitempty"`
 	// DownloadFeeds is the command that gets the feeds. It is empty if there are some.
 	DownloadFeeds string `json:"download_feeds,omitempty"`

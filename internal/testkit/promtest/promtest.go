@@ -17,13 +17,19 @@ import (
 // there already. A test that has no Prometheus is skipped.
 func Start(t testing.TB, config, data string) string {
 	t.Helper()
-	program, err := exec.LookPath("prometheus")
-	if err != nil {
-		t.Skip("needs Debian's package prometheus (make deps)")
-	}
 	file := filepath.Join(t.TempDir(), "prometheus.yml")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
+	}
+	url, _ := start(t, file, data)
+	return url
+}
+
+func start(t testing.TB, file, data string) (url string, process *os.Process) {
+	t.Helper()
+	program, err := exec.LookPath("prometheus")
+	if err != nil {
+		t.Skip("needs Debian's package prometheus (make deps)")
 	}
 	addr := porttest.Address(t, "127.0.0.1")
 	cmd := exec.Command(program, "--config.file="+file, "--storage.tsdb.path="+data, "--storage.tsdb.retention.time=100y", "--web.listen-address="+addr)
@@ -38,5 +44,5 @@ func Start(t testing.TB, config, data string) string {
 		}
 		return nil
 	})
-	return "http://" + addr
+	return "http://" + addr, cmd.Process
 }

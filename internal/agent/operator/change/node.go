@@ -103,6 +103,7 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Stop:     worker.Handle(exclusive(n, (*operation).stopForGood)),
 		operator.Upgrade:  worker.Handle(n.upgradeOrCancel),
 
+		operator.ExpectInit:         worker.Handle(n.expectInit),
 		operator.RequestCertificate: worker.Handle(n.requestCertificate),
 		operator.InstallCertificate: worker.Handle(exclusive(n, (*operation).installCertificate)),
 		operator.RenewCertificate:   worker.Handle(exclusive(n, (*operation).renewCertificate)),

@@ -42,6 +42,10 @@ func newCounters(path string, log *slog.Logger) *counters {
 
 func (c *counters) count(operation string, role operator.Role, result string) {
 	c.add(operator.Count{Operation: operation, Role: cmp.Or(string(role), "none"), Result: result, Total: 1})
+	switch operator.Code(result) {
+	case operator.Unauthenticated, operator.Forbidden, operator.Repeated, operator.TooLarge:
+		c.change(func() { c.LastRefusal = time.Now().UTC() })
+	}
 }
 
 func (c *counters) add(more operator.Count) {

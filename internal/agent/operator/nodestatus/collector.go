@@ -45,18 +45,19 @@ const (
 
 // answer is what the agent writes to each connection.
 type answer struct {
-	Verdict *operator.Verification   `json:"verdict"`
-	Join    *operator.JoinStatus     `json:"join"`
-	Members *operator.Members        `json:"members"` // nil unless they are current
-	Expiry  []expiry.Entry           `json:"expiry"`
-	Shares  operator.SharesStatus    `json:"shares"`
-	Backups *operator.BackupStatus   `json:"backups"`
-	Clock   *timekeeper.State        `json:"clock"`
-	Blocked []node.BlockedConnection `json:"blocked"`
-	Leases  *leases.Status           `json:"leases"`
-	Roots   []string                 `json:"root_tokens"`
-	Seal    *sealhealth.State        `json:"seal"`
-	Problem string                   `json:"problem"` // why a part is missing
+	Verdict  *operator.Verification   `json:"verdict"`
+	Join     *operator.JoinStatus     `json:"join"`
+	Members  *operator.Members        `json:"members"` // nil unless they are current
+	Expiry   []expiry.Entry           `json:"expiry"`
+	Shares   operator.SharesStatus    `json:"shares"`
+	Backups  *operator.BackupStatus   `json:"backups"`
+	Clock    *timekeeper.State        `json:"clock"`
+	Blocked  []node.BlockedConnection `json:"blocked"`
+	Leases   *leases.Status           `json:"leases"`
+	Roots    []string                 `json:"root_tokens"`
+	Seal     *sealhealth.State        `json:"seal"`
+	Warnings []operator.Warning       `json:"warnings"`
+	Problem  string                   `json:"problem"` // why a part is missing
 }
 
 // Collector is the agent's part of the status.
@@ -124,6 +125,7 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	}
 	a.Blocked = in.readBlocked(ctx)
 	a.Leases = in.Exporter.Leases()
+	a.Warnings = in.Exporter.Warnings(time.Now())
 	if in.Hold != nil {
 		in.Hold.Look(ctx)
 	}
@@ -239,6 +241,7 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 	s.Leases = a.Leases
 	s.Seal = a.Seal
 	s.RootTokens = a.Roots
+	s.Warnings = a.Warnings
 	if a.Problem != "" {
 		return errors.New(a.Problem)
 	}
