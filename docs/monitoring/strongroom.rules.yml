@@ -60,9 +60,11 @@ groups:
             No client is served, because too few voters reach each other. Bring the others back, or see imagebuild help lost-quorum.
             {{- else if print $nodes ", state!='unreachable'}" | query -}}
             No client is served. imagebuild status says why the servers do not run: see imagebuild help diagnose.
+            {{- else if print "up{job='strongroom-failures'} == 1 and on (instance) " $nodes "}" | query -}}
+            The agents run, but TLS fails, so the servers' state is unknown. The targets page of Prometheus shows the error. Copy the
+            present certificate to Prometheus (see imagebuild help monitoring), or see imagebuild help expired-certificates.
             {{- else -}}
-            No agent answers. If the machines are off, see imagebuild help power-cut. If they run, the targets page of Prometheus shows
-            the error, such as a certificate that has expired: see imagebuild help expired-certificates.
+            No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut.
             {{- end }}
       - alert: StrongroomNodeSealed
         expr: instance:hostcheck_server_state:info{state="sealed"} unless on (instance) instance:hostcheck_outage:info
@@ -418,7 +420,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A root token was used or created on {{ or $labels.node $labels.instance }}"
-          description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild node logs hostcheck-audit shows the path and the address. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."
+          description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."
       - alert: StrongroomOperatorRefused
         # A series begins with its first request, which increase() does not see. A series is not new merely because
         # the agent was silent 15 minutes ago.

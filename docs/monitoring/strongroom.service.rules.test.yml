@@ -36,7 +36,7 @@ tests:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
               summary: "The cluster prod has no active node: prod-1 is unreachable, prod-2 is unreachable"
-              description: "No agent answers. If the machines are off, see imagebuild help power-cut. If they run, the targets page of Prometheus shows the error, such as a certificate that has expired: see imagebuild help expired-certificates."
+              description: "No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut."
       - alertname: StrongroomNoActiveNode
         eval_time: 25m
         exp_alerts:
@@ -97,14 +97,14 @@ tests:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
               summary: "The cluster prod has no active node: Prometheus finds none of its machines"
-              description: "No agent answers. If the machines are off, see imagebuild help power-cut. If they run, the targets page of Prometheus shows the error, such as a certificate that has expired: see imagebuild help expired-certificates."
+              description: "No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut."
       - alertname: StrongroomNoActiveNode
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
               summary: "The cluster prod has no active node: Prometheus finds none of its machines"
-              description: "No agent answers. If the machines are off, see imagebuild help power-cut. If they run, the targets page of Prometheus shows the error, such as a certificate that has expired: see imagebuild help expired-certificates."
+              description: "No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut."
 
   # A first start with a node that waits for its certificate, and a move whose first node waits for shares.
   - interval: 1m
@@ -225,7 +225,7 @@ tests:
           - exp_labels: {severity: critical, cluster: old}
             exp_annotations:
               summary: "The cluster old has no active node: n1 is unreachable"
-              description: "No agent answers. If the machines are off, see imagebuild help power-cut. If they run, the targets page of Prometheus shows the error, such as a certificate that has expired: see imagebuild help expired-certificates."
+              description: "No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut."
       - alertname: StrongroomNoActiveNode
         eval_time: 25m
         exp_alerts:
@@ -233,3 +233,17 @@ tests:
             exp_annotations:
               summary: "The cluster old has no active node: n1 is sealed"
               description: "No client is served until enough servers are unsealed. imagebuild status says who has to act: see imagebuild help power-cut."
+
+  # The certificates expire, and only the job without TLS gets an answer.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="strongroom", cluster="prod", node="prod-1", instance="prod1"}', values: '1 1 0x9'}
+      - {series: 'up{job="strongroom-failures", cluster="prod", node="prod-1", instance="prod1"}', values: '1x11'}
+    alert_rule_test:
+      - alertname: StrongroomNoActiveNode
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: prod}
+            exp_annotations:
+              summary: "The cluster prod has no active node: prod-1 is unreachable"
+              description: "The agents run, but TLS fails, so the servers' state is unknown. The targets page of Prometheus shows the error. Copy the present certificate to Prometheus (see imagebuild help monitoring), or see imagebuild help expired-certificates."

@@ -32,7 +32,7 @@ func TestRootTokenOfVault(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			events = append(events, fmt.Sprintf("%v %s %s %s", use.Made, use.Operation, use.Path, use.Remote))
-			if use.Request == "" || use.At.IsZero() || more != 0 {
+			if use.Request == "" || use.At.IsZero() || use.Issued.IsZero() != use.Made || more != 0 {
 				t.Errorf("%+v, %d", use, more)
 			}
 		}}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -47,6 +48,7 @@ func TestEmergencies(t *testing.T) {
 		}
 	}
 	prod := startProd(t, (*team).makeAgeKey)
+	prod.watch()
 	ok := t.Run("lab", func(t *testing.T) { (&emergency{team: prod.in(t)}).useLab() })
 	for _, c := range emergencyCases {
 		ok = ok && t.Run(c.name, func(t *testing.T) { // A failure leaves the cluster broken.
@@ -79,6 +81,7 @@ func (e *emergency) requireRecovery() {
 	}
 	e.requireHealth()
 	e.requireCurrentMarks()
+	e.awaitService()
 }
 
 // requireCurrentMarks requires that every member would recognize its cluster while its own server is down.
@@ -90,6 +93,8 @@ func (e *emergency) requireCurrentMarks() {
 // useLab runs the commands and the drill of the lab that no page needs.
 func (e *emergency) useLab() {
 	e.types("imagebuild lab kill prod --yes prod-3; imagebuild lab start prod --yes prod-3", "imagebuild unseal prod")
+	e.requireTexts(e.prometheus.Await(e.t, "StrongroomNodeSealed", 4*time.Minute), []string{"prod-3"})
+	e.prometheus.RequireNoPage(e.t)
 	e.types("imagebuild lab replace prod prod-2 --dry-run || echo exit status $?", "prod-2", "exit status 2")
 	e.complete()
 
@@ -100,19 +105,27 @@ func (e *emergency) useLab() {
 	e.requireRecovery()
 }
 
-func (e *emergency) cutPower() { e.types("imagebuild lab kill prod --yes") }
+func (e *emergency) cutPower() {
+	e.types("imagebuild lab kill prod --yes")
+	e.pagesOutage("prod-1 is unreachable", "help power-cut")
+}
 
-func (e *emergency) expireCertificates() { e.stage("all-certificates-expired", "expired-certificates") }
+func (e *emergency) expireCertificates() {
+	e.stage("all-certificates-expired", "expired-certificates")
+	e.pagesOutage("help expired-certificates")
+}
 
 func (e *emergency) damageNode() {
 	e.types("imagebuild lab kill prod --yes prod-3")
 	e.types("cd prod/lab.state/prod-3-*" + servertest.Product().Data + "; head -c 65536 /dev/urandom >raft/raft.db")
 	e.begins("alice", "imagebuild lab start prod --yes prod-3") // It would wait for the server.
+	e.prometheus.AwaitPending(e.t, "StrongroomNodeNotServing", 3*time.Minute)
 }
 
 func (e *emergency) loseLogins() {
 	e.types("umask 077; cat " + identityFile + " bob/" + identityFile + " >two-keys.txt") // The drill needs enough shares.
 	e.stageWith(`STRONGROOM_IDENTITY="$PWD/two-keys.txt" `, "all-logins-lost", "lost-logins")
+	e.prometheus.AwaitPending(e.t, "StrongroomRolesUnreadable", lookingTime)
 }
 
 // fillDisks shrinks the file system that the machines share, and lets an application fill the rest.
@@ -130,6 +143,7 @@ func (e *emergency) fillDisks() {
 			head -c 300000 /dev/urandom | base64 | vault kv put secret/ballast-$i value=- >/dev/null || exit 0
 		done
 		false`)
+	e.prometheus.AwaitPending(e.t, "StrongroomDataPartitionFull", 2*time.Minute)
 
 	e.followUntil("--wait")
 	enlarge()
@@ -141,6 +155,7 @@ func (e *emergency) resizeDisks(size uint64) {
 
 func (e *emergency) loseQuorum() {
 	e.stage("lost-quorum", "lost-quorum")
+	e.pagesOutage("prod-1 is leaderless", "help lost-quorum")
 	e.followUntil("--replace-machine")
 	e.types("! imagebuild lab start prod --yes prod-2", "could form a second cluster")
 	e.repeats("imagebuild lab status prod | grep leader")
@@ -151,7 +166,13 @@ func (e *emergency) loseQuorum() {
 	e.types(asHolder("bob") + "imagebuild unseal prod --yes")
 }
 
-func (e *emergency) loseCluster() { e.stage("restore-into-a-new-cluster", "restore") }
+func (e *emergency) loseCluster() {
+	e.stage("restore-into-a-new-cluster", "restore")
+	e.pagesOutage()
+	e.followToEnd()
+	e.awaitService()
+	e.requireNoRootToken()
+}
 
 // damageData overwrites the secret after a backup, and rekeys. The roll-back undoes both.
 func (e *emergency) damageData() {
@@ -164,6 +185,7 @@ func (e *emergency) damageData() {
 	e.followUntil("snapshot restore")
 
 	e.generateRootToken()
+	e.prometheus.Await(e.t, rootTokenUsed, 3*time.Minute)
 	e.steps[0].Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id).Replace(e.steps[0].Text)
 	e.followNext()
 	e.types("imagebuild status prod || true", "older key shares")
@@ -175,6 +197,7 @@ func (e *emergency) damageData() {
 // loseAddresses switches the machines off, because the lab cannot move them to another network.
 func (e *emergency) loseAddresses() {
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod; imagebuild lab kill prod --yes")
+	e.pagesOutage()
 	e.followUntil("--restore")
 
 	file := filepath.Join(e.home, "prod", containersFile)

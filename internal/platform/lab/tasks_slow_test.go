@@ -20,26 +20,29 @@ import (
 type taskCase struct {
 	page string
 	play func(*task)
+	// alerts are the critical ones that the page causes on purpose, or that an earlier page has left.
+	alerts []string
 }
 
 // Each case begins with a healthy cluster. The machines come after the keys, because they end with a new cluster. The
 // seal comes last, because its key service ends with the subtest.
 var taskCases = []taskCase{
-	{"docs/start/keep.md", (*task).makeChange},
-	{"docs/operate/backups.md", (*task).backUp},
-	{"docs/operate/disks.md", (*task).readPartitioning},
-	{"docs/operate/certificates.md", (*task).keepCertificates},
-	{"docs/operate/network.md", (*task).changeNetwork},
-	{"docs/operate/upgrade.md", (*task).upgradeNodes},
-	{"docs/operate/logs.md", (*task).shipLogs},
-	{"docs/operate/key-holders.md", (*task).keepKeys},
-	{"docs/operate/machines.md", (*task).changeMachines},
-	{"docs/operate/seals.md", (*task).changeSeal},
+	{"docs/start/keep.md", (*task).makeChange, nil},
+	{"docs/operate/backups.md", (*task).backUp, nil},
+	{"docs/operate/disks.md", (*task).readPartitioning, nil},
+	{"docs/operate/certificates.md", (*task).keepCertificates, nil},
+	{"docs/operate/network.md", (*task).changeNetwork, nil},
+	{"docs/operate/upgrade.md", (*task).upgradeNodes, nil},
+	{"docs/operate/logs.md", (*task).shipLogs, nil},
+	{"docs/operate/key-holders.md", (*task).keepKeys, []string{rootTokenUsed, noActiveNode}},
+	{"docs/operate/machines.md", (*task).changeMachines, []string{rootTokenUsed, noActiveNode}},
+	{"docs/operate/seals.md", (*task).changeSeal, []string{rootTokenUsed, noActiveNode}},
 }
 
 // TestTasks follows the pages about a running cluster in one lab of containers.
 func TestTasks(t *testing.T) {
 	prod := startProd(t, (*team).makeSSHKey)
+	prod.watch()
 	ok := true
 	for _, c := range taskCases {
 		ok = ok && t.Run(c.name(), func(t *testing.T) { c.follow(t, prod) }) // A failure leaves the cluster broken.
@@ -54,11 +57,14 @@ func (c taskCase) follow(t *testing.T, prod *team) {
 	k.bob = k.openTerminal("bob")
 	k.carol = k.openTerminal("carol")
 	c.play(k)
+	k.prometheus.RequireNoPage(t, c.alerts...)
 	if c.name() == "seals" {
 		return // It ends with a task for a person.
 	}
 	k.repeats("imagebuild up prod --dry-run && imagebuild status prod") // After a repair, the agents must log in again.
 	k.requireHealth()
+	k.awaitService()
+	k.prometheus.RequireNoPage(t, c.alerts...)
 }
 
 // task is the team with a page, and a terminal for each person.

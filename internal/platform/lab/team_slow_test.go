@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
@@ -32,14 +33,15 @@ const (
 // shares. They all use one copy of the directory.
 type team struct {
 	*user
-	disks string // the file system of the lab's state
+	disks      string            // the file system of the lab's state
+	prometheus *promtest.Watcher // nil unless the test watches the cluster
 }
 
 // in returns the same people and cluster for a subtest.
 func (p *team) in(t *testing.T) *team {
 	u := *p.user
 	u.t = t
-	return &team{user: &u, disks: p.disks}
+	return &team{user: &u, disks: p.disks, prometheus: p.prometheus}
 }
 
 // startProd takes the function that gives each person a key.

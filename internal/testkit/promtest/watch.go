@@ -77,6 +77,15 @@ func (w *Watcher) Await(t testing.TB, name string, limit time.Duration) (text st
 	return text
 }
 
+// AwaitPending waits until the condition of an alert holds, for those that fire only after many minutes.
+func (w *Watcher) AwaitPending(t testing.TB, name string, limit time.Duration) {
+	t.Helper()
+	holds := eventually.Every(time.Second, limit, func() bool { return len(w.Query(t, fmt.Sprintf("ALERTS{alertname=%q}", name))) > 0 })
+	if !holds {
+		t.Fatalf("the condition of %s does not hold within %s. Prometheus has:\n%s", name, limit, w.Query(t, "ALERTS"))
+	}
+}
+
 // Fired returns the alerts that have fired since its last call, including those that had begun before. It fails the test
 // if Prometheus cannot evaluate a rule.
 func (w *Watcher) Fired(t testing.TB) (alerts []model.Metric) {
