@@ -38,7 +38,9 @@ func everything() *telemetry.Exporter {
 	e.SetStorage(everyDisk)
 	e.SetLeases(&leases.Status{Count: 9, Capacity: 10, Limit: leases.Memory, Warning: true, Mount: "auth/approle/"})
 	e.SetExpiring(func() []expiry.Entry {
-		return append(someDates(), expiry.Entry{Name: "tls.cert", State: expiry.OK, Note: expiry.FallbackNote})
+		dates := someDates()
+		dates[0].Note = expiry.FallbackNote
+		return dates
 	})
 	e.ExportServerState(func() telemetry.ServerState { return telemetry.ServerState{State: "active", HasJoined: true} })
 	e.ExportShares(someShares)

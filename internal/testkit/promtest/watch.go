@@ -1,8 +1,10 @@
 package promtest
 
 import (
-	"context"
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -21,7 +21,6 @@ import (
 // Watcher is a Prometheus that runs with the unchanged files of a cluster's directory, and so with the real waiting times.
 type Watcher struct {
 	URL     string
-	api     v1.API
 	process *os.Process
 	since   time.Time // what Fired has not returned yet
 }
@@ -30,9 +29,24 @@ type Watcher struct {
 // starting.
 func Watch(t testing.TB, directory string) *Watcher {
 	t.Helper()
-	url, process := start(t, filepath.Join(directory, "monitoring/prometheus.yml"), t.TempDir())
-	client := must.Get(api.NewClient(api.Config{Address: url}))
-	return &Watcher{URL: url, api: v1.NewAPI(client), process: process, since: time.Now()}
+	address, process := start(t, filepath.Join(directory, "monitoring/prometheus.yml"), t.TempDir())
+	return &Watcher{URL: address, process: process, since: time.Now()}
+}
+
+// get decodes the data of an answer of the API.
+func (w *Watcher) get(t testing.TB, path string, data any) {
+	t.Helper()
+	response, err := http.Get(w.URL + "/api/v1/" + path)
+	must.NoError(t, err)
+	defer response.Body.Close()
+	answer := struct {
+		Data  any
+		Error string
+	}{Data: data}
+	must.NoError(t, json.NewDecoder(response.Body).Decode(&answer))
+	if answer.Error != "" {
+		t.Fatalf("%s: %s", path, answer.Error)
+	}
 }
 
 // Reload has Prometheus read the directory's files again, as it must after the lab's state was deleted.
@@ -41,9 +55,9 @@ func (w *Watcher) Reload(t testing.TB) { must.NoError(t, w.process.Signal(syscal
 // Query returns the present value of an expression.
 func (w *Watcher) Query(t testing.TB, expression string) model.Vector {
 	t.Helper()
-	value, _, err := w.api.Query(context.Background(), expression, time.Now())
-	must.NoError(t, err)
-	return value.(model.Vector)
+	var data struct{ Result model.Vector }
+	w.get(t, "query?query="+url.QueryEscape(expression), &data)
+	return data.Result
 }
 
 // AwaitService waits until Prometheus has seen a number of nodes serve, and no longer reports an outage.
@@ -61,10 +75,15 @@ func (w *Watcher) Await(t testing.TB, name string, limit time.Duration) (text st
 	t.Helper()
 	began := time.Now()
 	fires := eventually.Every(time.Second, limit, func() bool {
-		present, err := w.api.Alerts(context.Background())
-		must.NoError(t, err)
+		var present struct {
+			Alerts []struct {
+				State               string
+				Labels, Annotations map[string]string
+			}
+		}
+		w.get(t, "alerts", &present)
 		for _, a := range present.Alerts {
-			if a.State == v1.AlertStateFiring && string(a.Labels[model.AlertNameLabel]) == name {
+			if a.State == "firing" && a.Labels[model.AlertNameLabel] == name {
 				text += fmt.Sprintf("%s. %s\n", a.Annotations["summary"], a.Annotations["description"])
 			}
 		}
@@ -114,15 +133,16 @@ func (w *Watcher) RequireNoPage(t testing.TB, expected ...string) {
 
 func (w *Watcher) checkRules(t testing.TB) {
 	t.Helper()
-	rules, err := w.api.Rules(context.Background())
-	must.NoError(t, err)
-	for _, group := range rules.Groups {
+	var data struct {
+		Groups []struct {
+			Rules []struct{ Name, LastError string }
+		}
+	}
+	w.get(t, "rules", &data)
+	for _, group := range data.Groups {
 		for _, rule := range group.Rules {
-			if r, isAlert := rule.(v1.AlertingRule); isAlert && r.LastError != "" {
-				t.Errorf("%s: %s", r.Name, r.LastError)
-			}
-			if r, isRecord := rule.(v1.RecordingRule); isRecord && r.LastError != "" {
-				t.Errorf("%s: %s", r.Name, r.LastError)
+			if rule.LastError != "" {
+				t.Errorf("%s: %s", rule.Name, rule.LastError)
 			}
 		}
 	}
