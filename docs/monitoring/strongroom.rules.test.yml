@@ -867,3 +867,57 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n2, condition: unenrolled}
             exp_annotations: {summary: "n2 remembers too few key shares", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: see imagebuild help enrol-tpm."}
+
+  # The bucket of n1 is away. n2 and n3 have none: n2 was fetched lately, and n3 has run out of room.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_audit_stores{instance="n1"}', values: '1x70'}
+      - {series: 'hostcheck_audit_only_here_timestamp_seconds{instance="n1"}', values: '0x70'}
+      - {series: 'hostcheck_audit_upload_failed{instance="n1", sink="s3"}', values: '1x70'}
+      - {series: 'hostcheck_audit_stores{instance="n2"}', values: '0x70'}
+      - {series: 'hostcheck_audit_only_here_timestamp_seconds{instance="n2"}', values: '-86400x70'}
+      - {series: 'hostcheck_audit_stores{instance="n3"}', values: '0x70'}
+      - {series: 'hostcheck_audit_only_here_timestamp_seconds{instance="n3"}', values: '-172000x70'}
+      - {series: 'hostcheck_audit_seal_failed{instance="n3"}', values: '1x70'}
+      - {series: 'hostcheck_audit_lost_timestamp_seconds{instance="n3"}', values: '0x70'}
+    alert_rule_test:
+      - alertname: StrongroomAuditOnlyOnNode
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations:
+              summary: "Audit entries have existed only on n3 for too long"
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+      - alertname: StrongroomAuditOnlyOnNode
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "Audit entries have existed only on n1 for too long"
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations:
+              summary: "Audit entries have existed only on n3 for too long"
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+      - alertname: StrongroomAuditUploadFails
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, sink: s3}
+            exp_annotations:
+              summary: "n1 cannot upload its audit entries to s3"
+              description: "The entries wait on the node. The journal of hostcheck-upload.service says why: see imagebuild help audit-trail."
+      - alertname: StrongroomAuditNotSealed
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations:
+              summary: "n3 does not seal its audit entries"
+              description: "They cannot leave the node. The journal of hostcheck-audit.service says why: see imagebuild help audit-trail."
+      - alertname: StrongroomAuditEntriesLost
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n3}
+            exp_annotations:
+              summary: "n3 has deleted audit entries that had no copy"
+              description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-trail."
+      - {alertname: StrongroomAuditEntriesLost, eval_time: 61m}

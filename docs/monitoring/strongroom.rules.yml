@@ -415,6 +415,38 @@ groups:
           summary: "Nothing is written to the audit file of {{ or $labels.node $labels.instance }}"
           description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation. See imagebuild help audit-devices."
 
+      - alert: StrongroomAuditOnlyOnNode
+        expr: >-
+          time() - hostcheck_audit_only_here_timestamp_seconds > 1800 and on (instance) hostcheck_audit_stores > 0
+          or time() - hostcheck_audit_only_here_timestamp_seconds > 2 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Audit entries have existed only on {{ or $labels.node $labels.instance }} for too long"
+          description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+      - alert: StrongroomAuditUploadFails
+        expr: hostcheck_audit_upload_failed == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.node $labels.instance }} cannot upload its audit entries to {{ $labels.sink }}"
+          description: "The entries wait on the node. The journal of hostcheck-upload.service says why: see imagebuild help audit-trail."
+      - alert: StrongroomAuditNotSealed
+        expr: >-
+          hostcheck_audit_seal_failed == 1
+          or (time() - hostcheck_audit_outbox_timestamp_seconds > 1800 and on (instance) hostcheck_audit_sealing == 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.node $labels.instance }} does not seal its audit entries"
+          description: "They cannot leave the node. The journal of hostcheck-audit.service says why: see imagebuild help audit-trail."
+      - alert: StrongroomAuditEntriesLost
+        expr: time() - hostcheck_audit_lost_timestamp_seconds < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ or $labels.node $labels.instance }} has deleted audit entries that had no copy"
+          description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-trail."
+
       - alert: StrongroomRootTokenUsed
         expr: increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0
         labels: {severity: critical}

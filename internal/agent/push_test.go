@@ -60,6 +60,7 @@ func TestPrometheusHearsFromANodeWithoutCertificate(t *testing.T) {
 
 	discovery := fmt.Sprintf("static_configs: [{targets: [%q, %q]}]", without, with)
 	jobs := string(must.Get(derived.Facts{Discovery: discovery}.Monitoring())["monitoring/prometheus.yml"])
+	jobs = strings.ReplaceAll(jobs, "scrape_interval: 15s", "scrape_interval: 1s")
 	p := startPrometheus(t, jobs[strings.Index(jobs, "  - job_name: strongroom-failures"):])
 	p.wants(map[string]string{`sum(up)`: "2"})
 	p.wants(map[string]string{

@@ -105,7 +105,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(number("Clusters down", "Clusters that have started, and have no active node. This needs the recording rules.", `count(cluster:hostcheck_outage:info{cluster=~"$cluster"}) or vector(0)`, good, bad)).
 		WithPanel(names("Sealed nodes", "They serve nobody and cast no vote until they are unsealed.", serverState(`state="sealed"`), bad, "None", good)).
 		WithPanel(number("Nodes not serving", "Nodes that are sealed, down, cut off or unreachable.", `count(`+serverState(`state!~"active|standby|unreported"`)+`) or vector(0)`, good, bad)).
-		WithPanel(lines("Errors", "Responses a second with a status of 4xx or 5xx, and requests that the audit devices have refused. Older servers count only the latter.", 8, "reqps",
+		WithPanel(lines("Errors", "Responses a second with a status of 4xx or 5xx, and requests that the audit devices have refused. OpenBao and older releases of Vault count only the latter.", 8, "reqps",
 			query(`sum by (cluster, type) (`+ofServer(`rate(vault_core_response_status_code{type=~"4xx|5xx"}[5m])`)+`)`, "{{cluster}} {{type}}")).
 			WithTarget(query(`sum by (cluster) (`+ofServer(`rate(vault_audit_log_request_failure[5m])`)+`)`, "{{cluster}} refused by audit").RefId("B"))).
 		WithPanel(lines("Latency", "Mean and 99th percentile of the time that a request takes in the server, without logins.", 8, "ms",

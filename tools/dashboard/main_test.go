@@ -143,7 +143,7 @@ func TestPanelsHaveData(t *testing.T) {
 rule_files: [%q]
 scrape_configs:
   - {job_name: strongroom, static_configs: [{targets: [%q]}]}
-  - {job_name: vault, static_configs: [{targets: [%q]}]}
+  - {job_name: vault, static_configs: [{targets: [%q], labels: {instance: %[2]q}}]}
 `, rules, address(server), address(vault)), filepath.Join(t.TempDir(), "data"))
 
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)

@@ -51,6 +51,10 @@ disks and logs:
   StrongroomAuditBlocked: All audit devices have failed, so the server has refused requests.
   StrongroomAuditFileSilent: The active node has not written its audit file for 30 minutes.
   StrongroomAuditUnwatched: The search for root tokens has stopped, or cannot read a line.
+  StrongroomAuditOnlyOnNode: An [audit entry](../operate/logs.md#where-entries-go) has existed only on its node for 30 minutes, or without a bucket for two days.
+  StrongroomAuditUploadFails: The upload of audit entries to a bucket fails.
+  StrongroomAuditNotSealed: The sealing of audit entries fails, or has stopped for 30 minutes.
+  StrongroomAuditEntriesLost: A full partition has cost audit entries within the last hour.
   StrongroomRootTokenUsed: A [root token](../operate/logs.md#root-tokens) was used or created within 15 minutes.
   StrongroomJournalNotShipped: The log receiver is over a minute behind.
 

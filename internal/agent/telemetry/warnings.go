@@ -37,6 +37,7 @@ func (e *Exporter) Warnings(now time.Time) []operator.Warning {
 	w := &warnings{Exporter: e, now: now}
 	w.checkRootTokens()
 	w.checkAuditDevices()
+	w.checkOutbox()
 	w.checkControls()
 	w.checkLogins()
 	w.checkMembership()
@@ -79,6 +80,32 @@ func (w *warnings) checkAuditDevices() {
 	}
 	if a := w.audit.Load(); a != nil && w.wasActive.Load() && !a.Written.IsZero() && w.isOlder(a.Written, writtenWithin) {
 		w.add("AuditFileSilent", "audit-devices", "nothing has been written to the audit file since %s", a.Written.UTC().Format(time.RFC3339))
+	}
+}
+
+func (w *warnings) checkOutbox() {
+	s := w.outbox.Load()
+	if s == nil {
+		return
+	}
+	for _, store := range s.Stores {
+		if store.Error != "" {
+			w.add("AuditUploadFails", "audit-trail", "the last upload of audit entries to %s has failed", store.Name)
+		}
+	}
+	limit := 2 * expiry.Day
+	if len(s.Stores) > 0 {
+		limit = 30 * time.Minute
+	}
+	if !s.OnlyHereSince.IsZero() && w.isOlder(s.OnlyHereSince, limit) {
+		w.add("AuditOnlyOnNode", "audit-trail", "audit entries have had no copy since %s", s.OnlyHereSince.UTC().Format(time.RFC3339))
+	}
+	hasStopped := s.Sealing && w.isOlder(s.At, 30*time.Minute)
+	if s.Error != "" || hasStopped {
+		w.add("AuditNotSealed", "audit-trail", "the audit entries are not being sealed")
+	}
+	if !w.isOlder(s.LostAt, time.Hour) {
+		w.add("AuditEntriesLost", "audit-trail", "audit entries were deleted without a copy at %s", s.LostAt.UTC().Format(time.RFC3339))
 	}
 }
 

@@ -95,7 +95,7 @@ func TestPrometheusScrapesWithTheGeneratedJobs(t *testing.T) {
 	discovery := fmt.Sprintf("static_configs: [{targets: [%q]}]", m.startAgent(nil, ""))
 	jobs := string(must.Get(derived.Facts{Cluster: "prod", Hostname: prod.Hostname, Discovery: discovery}.Monitoring())["monitoring/prometheus.yml"])
 	jobs = strings.ReplaceAll(jobs, "../", string(m.dir)+"/")
-	jobs = strings.ReplaceAll(jobs, "scrape_interval: 15s", "scrape_interval: 1s")
+	jobs = regexp.MustCompile(`scrape_interval: \w+`).ReplaceAllString(jobs, "scrape_interval: 1s")
 	url := promtest.Start(t, "global: {scrape_interval: 1s}\n"+jobs[strings.Index(jobs, "scrape_configs"):], t.TempDir())
 	for _, series := range []string{"vault_core_active", "hostcheck_gate_open"} {
 		eventually.True(t, "Prometheus has "+series, time.Minute, func() bool {

@@ -113,7 +113,7 @@ func TestScrapeTargetsAreWrittenOrCompared(t *testing.T) {
 	s.add("prod-4", longForm)
 	expect(t, s.differences(), none)
 	update()
-	expect(t, s.read(jobs), `"192.0.2.13:9810", "192.0.2.14:9810"`)
+	expect(t, s.read(jobs), `"192.0.2.14:9810"\], labels: \{node: "prod-4"\}`)
 }
 
 func TestOldFounderIsRewrittenWhole(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/docs"
 	"github.com/strongroom/strongroom/docs/monitoring"
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -176,6 +177,17 @@ var counterparts = map[string]counterpart{
 	"AuditUnwatched":    {"not being searched", func(i *incident) { i.agent.SetRootTokens(&telemetry.RootTokens{Watched: time.Now().Add(-time.Hour)}) }},
 	"RootTokenUsed":     {"a root token was used", func(i *incident) { i.agent.SetRootTokens(&telemetry.RootTokens{Watched: time.Now(), Last: time.Now()}) }},
 	"JournalNotShipped": {"log receiver", func(i *incident) { i.agent.SetShipping(&telemetry.Shipping{Newest: time.Now()}) }},
+
+	"AuditUploadFails": {"upload of audit entries to s3", func(i *incident) {
+		i.agent.SetOutbox(&outbox.Status{Stores: []outbox.StoreStatus{{Name: "s3", Error: "denied"}}})
+	}},
+	"AuditOnlyOnNode": {"no copy since", func(i *incident) { i.agent.SetOutbox(&outbox.Status{OnlyHereSince: time.Now().Add(-49 * time.Hour)}) }},
+	"AuditNotSealed":  {"not being sealed", func(i *incident) { i.agent.SetOutbox(&outbox.Status{Error: "no space"}) }},
+	"AuditEntriesLost": {"without a copy", func(i *incident) {
+		var s outbox.Status
+		s.LostAt = time.Now()
+		i.agent.SetOutbox(&s)
+	}},
 
 	"SnapshotOld":     {"older than a day", func(i *incident) { i.setSink(telemetry.SnapshotsOf{Verified: time.Now().Add(-25 * time.Hour)}) }},
 	"SnapshotFailing": {"backup to s3 has failed", func(i *incident) { i.setSink(telemetry.SnapshotsOf{Verified: time.Now(), Failed: true}) }},
