@@ -887,18 +887,18 @@ tests:
           - exp_labels: {severity: warning, instance: n3}
             exp_annotations:
               summary: "Audit entries have existed only on n3 for too long"
-              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-copies."
       - alertname: StrongroomAuditOnlyOnNode
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: "Audit entries have existed only on n1 for too long"
-              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-copies."
           - exp_labels: {severity: warning, instance: n3}
             exp_annotations:
               summary: "Audit entries have existed only on n3 for too long"
-              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+              description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-copies."
       - alertname: StrongroomAuditUploadFails
         eval_time: 31m
         exp_alerts:
@@ -919,5 +919,5 @@ tests:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
               summary: "n3 has deleted audit entries that had no copy"
-              description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-trail."
+              description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-copies."
       - {alertname: StrongroomAuditEntriesLost, eval_time: 61m}

@@ -423,7 +423,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Audit entries have existed only on {{ or $labels.node $labels.instance }} for too long"
-          description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-trail."
+          description: "They would be lost with the machine. Run imagebuild snapshot fetch. With a bucket, the journal of hostcheck-upload.service says why the upload fails: see imagebuild help audit-copies."
       - alert: StrongroomAuditUploadFails
         expr: hostcheck_audit_upload_failed == 1
         for: 30m
@@ -445,7 +445,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ or $labels.node $labels.instance }} has deleted audit entries that had no copy"
-          description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-trail."
+          description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-copies."
 
       - alert: StrongroomRootTokenUsed
         expr: increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/boottime"
+	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -35,6 +36,9 @@ func everything() *telemetry.Exporter {
 	e.SetSnapshots(everySnapshot())
 	e.SetRootTokens(&telemetry.RootTokens{Watched: time.Now(), Last: time.Now()})
 	e.SetShipping(&telemetry.Shipping{Newest: time.Now(), Shipped: time.Now()})
+	waiting := outbox.Status{At: time.Now(), OnlyHereSince: time.Now(), Stores: []outbox.StoreStatus{{Name: "s3"}}}
+	waiting.LostAt = time.Now()
+	e.SetOutbox(&waiting)
 	e.SetStorage(everyDisk)
 	e.SetLeases(&leases.Status{Count: 9, Capacity: 10, Limit: leases.Memory, Warning: true, Mount: "auth/approle/"})
 	e.SetExpiring(func() []expiry.Entry {

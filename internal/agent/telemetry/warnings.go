@@ -93,20 +93,6 @@ func (w *warnings) checkOutbox() {
 			w.add("AuditUploadFails", "audit-trail", "the last upload of audit entries to %s has failed", store.Name)
 		}
 	}
-	limit := 2 * expiry.Day
-	if len(s.Stores) > 0 {
-		limit = 30 * time.Minute
-	}
-	if !s.OnlyHereSince.IsZero() && w.isOlder(s.OnlyHereSince, limit) {
-		w.add("AuditOnlyOnNode", "audit-trail", "audit entries have had no copy since %s", s.OnlyHereSince.UTC().Format(time.RFC3339))
-	}
-	hasStopped := s.Sealing && w.isOlder(s.At, 30*time.Minute)
-	if s.Error != "" || hasStopped {
-		w.add("AuditNotSealed", "audit-trail", "the audit entries are not being sealed")
-	}
-	if !w.isOlder(s.LostAt, time.Hour) {
-		w.add("AuditEntriesLost", "audit-trail", "audit entries were deleted without a copy at %s", s.LostAt.UTC().Format(time.RFC3339))
-	}
 }
 
 func (w *warnings) checkControls() {

@@ -181,12 +181,12 @@ var counterparts = map[string]counterpart{
 	"AuditUploadFails": {"upload of audit entries to s3", func(i *incident) {
 		i.agent.SetOutbox(&outbox.Status{Stores: []outbox.StoreStatus{{Name: "s3", Error: "denied"}}})
 	}},
-	"AuditOnlyOnNode": {"no copy since", func(i *incident) { i.agent.SetOutbox(&outbox.Status{OnlyHereSince: time.Now().Add(-49 * time.Hour)}) }},
-	"AuditNotSealed":  {"not being sealed", func(i *incident) { i.agent.SetOutbox(&outbox.Status{Error: "no space"}) }},
-	"AuditEntriesLost": {"without a copy", func(i *incident) {
-		var s outbox.Status
-		s.LostAt = time.Now()
-		i.agent.SetOutbox(&s)
+	"AuditOnlyOnNode": {"exist only on b", func(i *incident) {
+		i.b.Audit = &operator.AuditStatus{At: time.Now(), Sealing: true, OnlyHereSince: time.Now().Add(-49 * time.Hour)}
+	}},
+	"AuditNotSealed": {"b cannot seal", func(i *incident) { i.b.Audit = &operator.AuditStatus{At: time.Now(), Sealing: true, Error: "no space"} }},
+	"AuditEntriesLost": {"b has LOST", func(i *incident) {
+		i.b.Audit = &operator.AuditStatus{At: time.Now(), Sealing: true, LostAt: time.Now()}
 	}},
 
 	"SnapshotOld":     {"older than a day", func(i *incident) { i.setSink(telemetry.SnapshotsOf{Verified: time.Now().Add(-25 * time.Hour)}) }},
