@@ -14,6 +14,7 @@ import (
 func TestServicesThatUseTheNetworkAreTriedAgain(t *testing.T) {
 	otherwise := map[string]string{
 		"hostcheck-leave.service":     "it runs at shutdown",
+		"hostcheck-upload.service":    "the outbox asks for it again",
 		"strongroom-recovery.service": "the agent starts it again",
 		"strongroom-install.service":  "the program repeats the download without a limit",
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"time"
@@ -37,18 +38,26 @@ encrypted from hostcheck-audit.service, and cannot read the audit log.`,
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := uploadAudit(cmd.Context(), last); err != nil {
+			ctx := cmd.Context()
+			if last {
+				<-ctx.Done()
+				ctx = context.WithoutCancel(ctx)
+			}
+			if err := uploadAudit(ctx, last); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&last, "last", false, "seal all entries first, because the machine shuts down")
+	cmd.Flags().BoolVar(&last, "last", false, "wait for the signal of a shutdown, and then seal and upload all entries")
 	return cmd
 }
 
 func uploadAudit(ctx context.Context, last bool) error {
 	id, err := agent.ReadIdentity(node.IdentityPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // The node is not configured in this boot, so it knows no store.
+	}
 	if err != nil || id.Snapshot == nil {
 		return err
 	}

@@ -71,11 +71,11 @@ const flushTimeout = time.Minute
 // saveAuditTrail returns nil when the object stores have this node's audit entries, or if there is no such store. It
 // stops a retired server first, which would otherwise go on writing entries.
 func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
-	if a.Outbox == nil {
+	if a.Outbox == nil || !a.Outbox.IsInstalled() {
 		return nil
 	}
 	settings, err := node.ReadAuditTrail(a.Outbox.Root)
-	if err != nil || len(settings.Stores) == 0 || !a.Outbox.IsInstalled() {
+	if err != nil || len(settings.Stores) == 0 {
 		return err
 	}
 	if isRetired {

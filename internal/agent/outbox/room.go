@@ -30,6 +30,7 @@ type room struct {
 	logs.Audit
 	used    uint64 // by audit files and pieces
 	allowed uint64
+	least   uint64 // up to this, the room of the audit log is not worth freeing
 }
 
 func (r *room) free(size int64) {
@@ -42,7 +43,7 @@ func (r *room) take(size int64) {
 	r.used += uint64(size)
 }
 
-func (r *room) isShort() bool { return r.IsShortOfRoom() || r.used > r.allowed }
+func (r *room) isShort() bool { return r.used > r.least && r.IsShortOfRoom() || r.used > r.allowed }
 
 // isExhausted is false if another program has taken the room, because giving up entries would not help for long.
 func (r *room) isExhausted() bool { return r.IsNearlyFull() && r.used > min(r.allowed, r.Size/2) }
@@ -78,6 +79,7 @@ func (o *Outbox) measure(files []rawFile) (*room, error) {
 		return nil, err
 	}
 	r := &room{Audit: partition, allowed: o.share(partition.Size)}
+	r.least = min(o.Retention.Size*o.Retention.ExpectedFiles(), partition.Size/10)
 	for _, f := range files {
 		r.used += uint64(f.Size)
 	}

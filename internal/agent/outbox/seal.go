@@ -168,9 +168,9 @@ func (o *Outbox) sealLines(ctx context.Context, lines *io.SectionReader, written
 	return sealed.Size, nil
 }
 
-func (o *Outbox) sealDamaged(ctx context.Context, damaged io.Reader, written time.Time) (int64, error) {
-	line, err := io.ReadAll(io.LimitReader(damaged, maxDamaged))
-	if err != nil {
+func (o *Outbox) sealDamaged(ctx context.Context, damaged *io.SectionReader, written time.Time) (int64, error) {
+	line := make([]byte, min(damaged.Size(), maxDamaged))
+	if _, err := damaged.ReadAt(line, 0); err != nil {
 		return 0, err
 	}
 	o.Log.Warn("the audit log has a torn line, as a power cut or a full partition leaves it", "bytes", len(line))
