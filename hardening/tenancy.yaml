@@ -117,6 +117,7 @@ controls:
             - systemd-journald-dev-log.socket
             - systemd-journald@audit.service
             - systemd-journald@audit.socket
+            - systemd-journald-sync@audit.service
             - systemd-journald-varlink@audit.socket
             - systemd-journal-flush.service
             - systemd-udevd.service
