@@ -16,7 +16,7 @@ import (
 func TestCommandsFollowTheConventions(t *testing.T) {
 	changeNothing := []string{"attest", "capture", "explain", "verify", "version"}
 	onlyForUnits := []string{
-		"attest-service", "audit-room", "audit-watch", "clock", "data-disk", "data-disk arrange", "install-disk",
+		"attest-service", "audit-room", "audit-upload", "audit-watch", "clock", "data-disk", "data-disk arrange", "install-disk",
 		"install-disk carried", "install-disk network", "journal-size", "operator",
 		"operator-binding", "rebind", "audit-syslog", "journal-scrub",
 		"operator-archive", "operator-control", "operator-logs", "operator-probe", "operator-stage", "operator-status", "operator-support",
