@@ -1,13 +1,17 @@
 package reconcile
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
@@ -98,4 +102,38 @@ func (c *commonFailure) check(v clusterdir.View, faults clusterdir.Diagnosis) er
 	}
 	return hints.With(fmt.Errorf("%s keeps failing on every node in the same way, as shown above", first.Unit),
 		"the nodes go on trying; the whole log is shown by "+first.Command)
+}
+
+// failureInterval is how often a step that creates machines has their servers looked at.
+const failureInterval = 15 * time.Second
+
+// unlessAllFail runs a step in which a platform waits for new nodes, and ends it like a wait if they all fail alike.
+func (u *up) unlessAllFail(ctx context.Context, step func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	outage := commonFailure{size: u.Provider.Cluster().Size}
+	var failure error
+	var background sync.WaitGroup
+	background.Go(func() {
+		defer cancel()
+		for range wait.Every(failureInterval).Delayed().Attempts(ctx) {
+			v, err := u.Poll(ctx, time.Now().Add(-failureInterval), 0)
+			if err != nil {
+				continue
+			}
+			faults := v.Diagnose(u.Dir)
+			for _, f := range faults {
+				if f.Kind == readiness.FailingUnit {
+					u.reportFailingUnit(f)
+				}
+			}
+			failure = outage.check(v, faults)
+			if failure != nil {
+				return
+			}
+		}
+	})
+	err := step(ctx)
+	cancel()
+	background.Wait()
+	return cmp.Or(failure, err)
 }

@@ -219,7 +219,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		if replaces && i >= replacesFrom {
 			u.mayHaveReplaced = true
 		}
-		if err := u.announced(ctx, p, i, func(ctx context.Context) error { return u.do(ctx, p, i) }); err != nil {
+		if err := u.announced(ctx, p, i, func(ctx context.Context) error { return u.doWatched(ctx, p, i) }); err != nil {
 			return err
 		}
 		if replaces && !p.createsAfter(i) {
@@ -246,6 +246,14 @@ func (u *up) announced(ctx context.Context, p *plan, i int, do func(context.Cont
 	u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
 	u.done = append(u.done, title)
 	return nil
+}
+
+// doWatched never ends a bake, a rollout or a reload because of failing servers, since that step may be their repair.
+func (u *up) doWatched(ctx context.Context, p *plan, i int) error {
+	if p.actions[i].Kind != kindCreate {
+		return u.do(ctx, p, i)
+	}
+	return u.unlessAllFail(ctx, func(ctx context.Context) error { return u.do(ctx, p, i) })
 }
 
 func (u *up) do(ctx context.Context, p *plan, i int) error {
