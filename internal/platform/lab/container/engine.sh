@@ -2,6 +2,9 @@
 # Becomes systemd-nspawn. It runs in the machine's directory, with mounts of its own. Descriptor 3 is the network namespace.
 set -eu
 name=$1 root=$2 root_hash=$3 initrd=$4 hardware=$5 seed=$6
+
+# A machine's label ends in six digits that tell it from its replacement. Its node is known by the name without them.
+name=${name%-[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f]}
 umask 022
 
 mkdir -p var root
