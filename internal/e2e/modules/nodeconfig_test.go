@@ -4,7 +4,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
@@ -55,7 +57,7 @@ func TestNodeCheckAcceptsEveryModeOfTheModules(t *testing.T) {
 			{`pki = { mount = "pki/nodes", namespace = "ops", auth_mount = "ec2" }`, `mount="ec2"`},
 			{`egress = ["*.example.net:443", "10.4.0.7:636", "10.4.0.0/24:1", "10.3.0.0/16", "10.5.0.1", "2001:db8::/32",
 				"[2001:db8::7]:53"]`, `["2001:db8::7/128",]"port"=53"udp"=true`},
-			{`backup = { every = "15m", keep_for = "1d12h", keep_least = 2, keep_most = 2, keep_audit_for = "90d" }`, `keep_most=2`},
+			{`backup = { every = "15m", keep_for = "1d12h", keep_least = 2, keep_most = 2 }`, `keep_most=2`},
 			{`key_holders = { "a.b_c" = ` + alice + " }\nthreshold = 1\n" + `replaces = ["unknown"]`, `share"a.b_c"`},
 			{"monitoring = []\n" + `extra_config = "server {\n  ui = true\n}"`, `ingress=[]`},
 		} {
@@ -65,6 +67,12 @@ func TestNodeCheckAcceptsEveryModeOfTheModules(t *testing.T) {
 				t.Errorf("with %s, the outputs lack %s:%s", c[0], c[1], outputs)
 			}
 			checkNodeConfig(t, w.Output("text"))
+		}
+		// Earlier images refuse this key, so it appears only if it is set.
+		w.Write("case.auto.tfvars", `backup = { keep_audit_for = "90d" }`)
+		w.Run("apply", "-auto-approve")
+		if kept := checkForImage(t, w.Output("text"), feature.Current).Config.Snapshot.KeepAuditFor; kept != 90*24*time.Hour {
+			t.Errorf("the audit log is kept for %s", kept)
 		}
 	})
 }
