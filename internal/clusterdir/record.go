@@ -54,6 +54,8 @@ type Restore struct {
 type Teardown struct {
 	Author string    `json:"author"`
 	Time   time.Time `json:"time"`
+	// Stopped means that the servers were stopped after the last backup, and that their audit logs are saved.
+	Stopped bool `json:"stopped,omitempty"`
 	// Finished means that no machine is left. The directory still describes the cluster, for a restore.
 	Finished bool `json:"finished,omitempty"`
 }

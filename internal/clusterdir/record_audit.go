@@ -74,9 +74,6 @@ func (all AuditStreams) LastAt(host string) AuditStream {
 	return AuditStream{}
 }
 
-// IsSavedAt reports whether the last machine at a host has handed out all its entries.
-func (all AuditStreams) IsSavedAt(host string) bool { return all.LastAt(host).End.How == AuditSaved }
-
 // AsFormer returns the streams of a cluster that the directory forgets.
 func (all AuditStreams) AsFormer() AuditStreams {
 	all = slices.Clone(all)

@@ -31,7 +31,7 @@ func auditWarnings(record clusterdir.Record, v clusterdir.View, machines []platf
 	var all []removal.Machine
 	for _, m := range machines {
 		d := doomed(v, m)
-		hasNothingLeft := d.Status == nil && (!m.MayHaveData || record.Audit.IsSavedAt(m.Address))
+		hasNothingLeft := d.Status == nil && (!m.MayHaveData || record.Teardown.Stopped)
 		if !hasNothingLeft {
 			all = append(all, d)
 		}
@@ -84,7 +84,11 @@ func closeAuditLogs(ctx context.Context, r *clusterdir.Run, audit *removal.Audit
 				"to keep the cluster instead, start its servers with "+r.Dir.Command("node restart", "--all"))
 		}
 	}
-	return nil
+	hasStopped := func(m platform.Machine) bool { return doomed(v, m).HasAuditLog() }
+	if !slices.ContainsFunc(machines, hasStopped) {
+		return nil
+	}
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Teardown.Stopped = true })
 }
 
 // keepAuditOfBucket empties a cloud's bucket of the audit log, which only a person deletes, before that bucket is deleted.

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
-	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // secure returns the steps that take from the machines all that a restore needs: the key shares, the image and a backup.
@@ -63,13 +62,11 @@ func (d *destroyer) lastBackup() ([]clusterdir.Step, error) {
 	return nil, nil
 }
 
-// hasStoppedServers reports whether an earlier run has stopped the servers, which it does only after the last backup.
+// hasStoppedServers reports whether an earlier run has stopped the servers after the last backup, and the nodes confirm that.
 func (d *destroyer) hasStoppedServers() bool {
-	mayHaveRun := func(m platform.Machine) bool {
-		n := d.view.NodeAt(m.Address)
-		return !d.record.Audit.IsSavedAt(m.Address) || (n.Answers() && !n.Is(operator.ServerDown))
-	}
-	return d.record.Teardown.HasBegun() && !slices.ContainsFunc(d.teardown.Machines, mayHaveRun)
+	answering := d.view.Select(clusterdir.Node.Answers)
+	hasStarted := func(n clusterdir.Node) bool { return !n.Is(operator.ServerDown) }
+	return d.record.Teardown.Stopped && len(answering) > 0 && !slices.ContainsFunc(answering, hasStarted)
 }
 
 // takeLastBackup requires the evidence that status requires, because only a cluster that still serves can close a gap.
