@@ -1,0 +1,94 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/testkit/audittest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
+)
+
+type inCloud struct{ withStore }
+
+func (inCloud) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: audittest.Cluster} }
+
+func (inCloud) Credentials(context.Context, *clusterdir.Run) ([]string, error) { return nil, nil }
+
+// bucketOf serves a folder as the S3 bucket "backup".
+func bucketOf(t *testing.T, folder string) *httptest.Server {
+	files := http.StripPrefix("/backup", http.FileServer(http.Dir(folder)))
+	bucket := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("prefix") {
+			files.ServeHTTP(w, r)
+			return
+		}
+		prefix := r.URL.Query().Get("prefix")
+		entries, _ := os.ReadDir(folder + "/" + prefix)
+		fmt.Fprint(w, "<ListBucketResult>")
+		for _, e := range entries {
+			if e.IsDir() {
+				fmt.Fprintf(w, "<CommonPrefixes><Prefix>%s/</Prefix></CommonPrefixes>", prefix+e.Name())
+			} else {
+				fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size></Contents>", prefix+e.Name(), must.Get(e.Info()).Size())
+			}
+		}
+		fmt.Fprint(w, "</ListBucketResult>")
+	}))
+	t.Cleanup(bucket.Close)
+	return bucket
+}
+
+func TestBucketOfACloudIsDeletedOnlyWhenItsAuditLogIsCopied(t *testing.T) {
+	n := audittest.Start(t, operatortest.NewSite(t), "prod-1")
+	n.Bucket = t.TempDir()
+	n.Write(time.Now().AddDate(0, -6, 0))
+	head := n.Write(time.Now())
+	d := &destroyer{up: newUp(t, "alice"), teardown: platform.Teardown{Purge: []clusterdir.Step{{Title: "Delete the bucket."}}}}
+	d.Options = clusterdir.Options{Destroy: true, DeleteBackups: true}
+	d.Access = keyOwner{d.Access}
+	d.write(t, clusterdir.ClusterCA, string(certtest.NewCA(t, certtest.Today()).PEM))
+	d.write(t, "keys/id.age", "")
+	d.write(t, "keys/key.age", "")
+	must.NoError(t, d.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = clusterdir.AuditStreams{{Head: head}} }))
+	firstStep := d.purge()[0].Do
+
+	d.Provider = inCloud{withStore{sink: trustedSink(refusingStore(t, http.MethodGet, http.StatusForbidden, "AccessDenied"))}}
+	if err := firstStep(t.Context()); err == nil || !strings.Contains(err.Error(), "--delete-backups --no-backup") {
+		t.Errorf("got %v, want a refusal with its remedy", err)
+	}
+	d.Provider = inCloud{withStore{sink: trustedSink(bucketOf(t, n.Bucket))}}
+	must.NoError(t, firstStep(t.Context()))
+	if lacking := n.Lacking(d.Dir.Path(backups.CopiesDir)); lacking != nil {
+		t.Errorf("the directory lacks the pieces %v", lacking)
+	}
+}
+
+func TestTeardownThatHasStoppedTheServersNeedsNoFurtherBackup(t *testing.T) {
+	for state, isRefused := range map[string]bool{operator.ServerDown: false, operator.ServerSealed: true} {
+		d := destroyer{up: &up{Run: &clusterdir.Run{Dir: "prod"}}, view: viewOf(operator.ServerDown, state)}
+		d.record.Teardown = clusterdir.Teardown{Time: time.Now(), Stopped: true}
+		if _, err := d.lastBackup(); (err != nil) != isRefused {
+			t.Errorf("with a server that is %s: %v", state, err)
+		}
+	}
+}
+
+func TestPlanWarnsOfAnUnreachableSuccessorOfASavedMachine(t *testing.T) {
+	record := clusterdir.Record{ClusterID: "id", Audit: clusterdir.AuditStreams{{Host: "host", End: clusterdir.AuditEnd{How: clusterdir.AuditSaved}}}}
+	warnings := auditWarnings(record, clusterdir.View{}, []platform.Machine{{Name: "prod-1", Address: "host", MayHaveData: true}})
+	if len(warnings) != 1 || !strings.Contains(warnings[0], "prod-1 cannot be asked") {
+		t.Errorf("got %q", warnings)
+	}
+}
