@@ -140,7 +140,10 @@ var nodePolicies = []string{policies.Agent, policies.Snapshot, policies.Certific
 func (e *entry) isRoutine() bool {
 	t := e.caller()
 	isOfNode := len(t.Policies) == 1 && slices.Contains(nodePolicies, t.Policies[0])
-	if !isOfNode || e.result() == Denied {
+	checksSeal := e.Request.Path == "sys/storage/raft/bootstrap/challenge" // without a token
+	// The agent's policy need not allow the list of namespaces, and it asks nonetheless.
+	isMisuse := e.result() == Denied && e.Request.Path != "sys/namespaces/"
+	if !isOfNode && !checksSeal || isMisuse {
 		return false
 	}
 	client, err := netip.ParseAddr(e.Request.RemoteAddress)

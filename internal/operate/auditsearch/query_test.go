@@ -108,7 +108,10 @@ func TestWriteStandsForEveryOperationThatStoresAValue(t *testing.T) {
 func TestMisusedTokenOfANodeIsNoRoutine(t *testing.T) {
 	const agent = `"auth":{"policies":["strongroom-agent"]},`
 	for members, want := range map[string]bool{
-		agent + `"request":{"remote_address":"127.0.0.1"}`:                                        true,
+		agent + `"request":{"remote_address":"127.0.0.1"}`:                                                true,
+		agent + `"request":{"remote_address":"::1","path":"sys/namespaces/"},"error":"permission denied"`: true,
+		`"request":{"remote_address":"127.0.0.1","path":"sys/storage/raft/bootstrap/challenge"}`:          true,
+
 		agent + `"request":{"remote_address":"192.0.2.7"}`:                                        false,
 		agent + `"request":{"remote_address":"127.0.0.1"},"error":"permission denied"`:            false,
 		`"auth":{"policies":["strongroom-agent","other"]},"request":{"remote_address":"::1"}`:     false,
