@@ -41,7 +41,7 @@ func (r *Report) describeAudit() string {
 	if !a.OnlyOnNodesSince.IsZero() {
 		parts = append(parts, "the oldest entry that has yet to leave its node is from "+r.age(a.OnlyOnNodesSince))
 	} else if a.Checked && len(parts) == 1 {
-		parts = append(parts, "no piece is missing")
+		parts = append(parts, "no gap was found")
 	}
 	return strings.Join(parts, "; ")
 }
