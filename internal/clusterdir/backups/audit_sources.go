@@ -1,9 +1,11 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -35,8 +37,8 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	if !record.Teardown.Finished {
 		v, err = r.Observe(ctx)
 	}
-	if err != nil {
-		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(err).Message)
+	if !record.Teardown.Finished && len(v.Nodes) == 0 {
+		addUnlocated(&s, record.Audit, cmp.Or(err, errors.New("no machine is running")))
 	}
 	if err := addAuditStores(ctx, r, v, &s); err != nil {
 		s.Unreadable = fmt.Errorf("cannot read the object store: %w", err)
@@ -46,6 +48,20 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	}
 	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Select(clusterdir.Node.Answers)))
 	return s, ctx.Err()
+}
+
+// addUnlocated takes the nodes from the record, because the platform names none while the whole cluster is off.
+func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, reason error) {
+	var nodes []string
+	for _, stream := range streams {
+		if !stream.HasEnded() && !slices.Contains(nodes, stream.Head.Node) {
+			nodes = append(nodes, stream.Head.Node)
+			s.AddUnasked(stream.Head.Node, reason)
+		}
+	}
+	if len(nodes) == 0 {
+		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(reason).Message)
+	}
 }
 
 func localAudit(r *clusterdir.Run) audittrail.Store {
