@@ -101,8 +101,8 @@ func (r *room) startHardened(s setup) *cluster {
 	}
 	c.root = r.initialize(world.Subnet + "11")
 	r.configure(c)
+	r.createAgentToken(c.root) // Until its agent can log in, the first node admits no other.
 	r.awaitVoters(c.root)
-	r.createAgentToken(c.root)
 	return c
 }
 
