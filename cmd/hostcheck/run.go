@@ -104,6 +104,7 @@ func runAgent(ctx context.Context) error {
 	go watchRecoveries(ctx, log)
 	go keepTime(ctx, log)
 	go quiet.Run(ctx)
+	serverMetrics := &telemetry.IdleMetrics{Fetch: serverAPI.Metrics, Unchanged: quiet.Unchanged}
 	informOperators(ctx, exporter, own, session, serverAPI, log)
 	machines := agent.MachineFinder(ctx, node.IdentityPath, own.discover(log))
 	err = agent.Run(ctx, agent.Options{
@@ -150,7 +151,7 @@ func runAgent(ctx context.Context) error {
 		ShipsLogs:     own.shipsLogs,
 		ServerAddr:    serverAddr,
 		Interval:      agent.DefaultInterval,
-		ServerMetrics: serverAPI.Metrics,
+		ServerMetrics: serverMetrics.Page,
 		Leases:        serverAPI.Leases,
 		Attest: func(ctx context.Context, nonce attest.Hex, report []byte) ([]byte, error) {
 			return attest.Request(ctx, attest.Socket, nonce, report)
