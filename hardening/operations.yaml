@@ -98,7 +98,7 @@ controls:
 
               # The marks of operations, the trial of a node.hcl, and the identity that a reset deletes.
               /run/hostcheck/{operation,recoveries}.lock rwk,
-              /run/hostcheck/{.partial-*,clock-request.json,generate-root,recovery-mode,snapshot-requested,trial.json} rw,
+              /run/hostcheck/{.partial-*,clock-request.json,generate-root,own-init,recovery-mode,snapshot-requested,trial.json} rw,
               /var/lib/hostcheck/ r,
               /var/lib/hostcheck/{.partial-*,former,held,kept-config.json,machine,member,members.json,node-id,recoveries.json,resetting,retired} rw,
               /var/lib/hostcheck/bootstrap{,/,/**} rw,
