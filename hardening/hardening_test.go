@@ -215,7 +215,7 @@ func worstHost(t *testing.T, b *baseline.Baseline) *hosttest.Host {
 			case *resource.UnitState:
 				active := map[string]string{"masked": "active", "active": "failed"}[r.State]
 				h.SetUnit(host.Unit{Name: strings.Replace(r.Name, "@.", "@strongroom.", 1), LoadState: "loaded", ActiveState: active,
-					Properties: map[string]string{"IPAddressDeny": ""}}) // a unit that exists, and whose settings are checked too
+					Properties: map[string]string{"IPAddressDeny": "", "LogRateLimitBurst": "0"}}) // a unit that exists, and whose settings are checked too
 				states[r.Name] = true
 			case *resource.UnitProperty:
 				if !states[r.Unit] {

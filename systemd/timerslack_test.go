@@ -21,10 +21,14 @@ func TestUnitsOfHostcheckLetItsTimersBeLate(t *testing.T) {
 			return err
 		}
 		if unit, isDropIn := strings.CutSuffix(path.Dir(name), ".service.d"); isDropIn {
-			name = "usr/lib/systemd/system/" + path.Base(unit) + ".service"
+			name = unitFile(path.Base(unit) + ".service")
 		}
 		found++
-		if slack := setting(t, name, "TimerSlackNSec"); slack != "5ms" {
+		want := "5ms"
+		if path.Base(name) == "hostcheck-syslog.service" {
+			want = "2ms" // The server waits while that service's socket is full.
+		}
+		if slack := setting(t, name, "TimerSlackNSec"); slack != want {
 			t.Errorf("%s allows a slack of %s", name, slack)
 		}
 		return nil
@@ -32,4 +36,14 @@ func TestUnitsOfHostcheckLetItsTimersBeLate(t *testing.T) {
 	if err != nil || found == 0 {
 		t.Errorf("found %d units: %v", found, err)
 	}
+}
+
+// unitFile finds a unit, which may belong to some images only.
+func unitFile(unit string) string {
+	for _, folder := range []string{"sealed/*/", "sealed/"} {
+		if found := must.Get(fs.Glob(systemd.Files, folder+"usr/lib/systemd/system/"+unit)); len(found) > 0 {
+			return found[0]
+		}
+	}
+	return "usr/lib/systemd/system/" + unit
 }

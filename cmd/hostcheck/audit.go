@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strconv"
@@ -110,7 +109,9 @@ server's user.`,
 				return &exit{exitFail, err}
 			}
 			defer unlock()
-			if err := errors.Join(makeRoom(cmd, retention), rotate(cmd, args[1:])); err != nil {
+			roomErr := makeRoom(cmd, retention)
+			rotationErr := logs.Rotate(cmd.Context(), args[1:], cmd.OutOrStdout(), cmd.ErrOrStderr())
+			if err := errors.Join(roomErr, rotationErr); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
@@ -127,19 +128,6 @@ func makeRoom(cmd *cobra.Command, retention logs.Retention) error {
 		fmt.Fprintf(cmd.OutOrStdout(), "Deleted %s to make room for new audit entries.\n", name)
 	}
 	return err
-}
-
-func rotate(cmd *cobra.Command, words []string) error {
-	if len(words) == 0 {
-		return nil
-	}
-	logrotate := exec.CommandContext(cmd.Context(), words[0], words[1:]...)
-	logrotate.Stdout = cmd.OutOrStdout()
-	logrotate.Stderr = cmd.ErrOrStderr()
-	if err := logrotate.Run(); err != nil {
-		return fmt.Errorf("cannot rotate the audit log: %s: %w", words[0], err)
-	}
-	return nil
 }
 
 func journalSizeCommand() *cobra.Command {

@@ -73,6 +73,7 @@ var intended = map[influence]map[string]string{
 		"internal/platform/gcp/":   "it checks and uses the same login as Packer and Terraform",
 	},
 	inheritance: {
+		"internal/agent/logs/logrotate.go":            "logrotate gets the environment of the unit",
 		"internal/cluster/selfunseal/":                "systemd's programs get the environment of the unit",
 		"internal/clusterdir/stores/stores.go":        "it only looks up the credentials of an object store",
 		"internal/clusterdir/worktree/":               "git only reads the local repository, with the settings of its user",

@@ -44,7 +44,7 @@ func TestProgramsLinkNoCodeForTests(t *testing.T) {
 // the list in docs/development/code.md.
 var acceptedImporters = map[string][]string{
 	"os/exec": {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr",
-		module + "internal/agent/operator/rebind", module + "internal/cluster/selfunseal", "golang.org/x/sys/execabs"},
+		module + "internal/agent/logs", module + "internal/agent/operator/rebind", module + "internal/cluster/selfunseal", "golang.org/x/sys/execabs"},
 	"text/template": {"github.com/spf13/cobra", "github.com/xeipuuv/gojsonschema"},
 	"html/template": nil,
 	"plugin":        nil,
@@ -73,12 +73,12 @@ var budgets = []struct {
 	// unused are functions that nothing calls. Each shows that the linker keeps many others too.
 	unused []string
 }{
-	{"hostcheck", 35, []string{
+	{"hostcheck", 37, []string{
 		"filippo.io/age/plugin.openClientConnection", // the only user of execabs
 		"text/template.(*state).evalField",
 		"github.com/aws/aws-sdk-go-v2/service/s3.(*Client).PutBucketWebsite",
 	}},
-	{"imagebuild", 78, []string{
+	{"imagebuild", 80, []string{
 		"github.com/aws/aws-sdk-go-v2/service/ec2.(*Client).CreateVpc",
 		"github.com/aws/aws-sdk-go-v2/service/autoscaling.(*Client).PutScalingPolicy",
 		"github.com/stmcginnis/gofish.(*Service).Chassis",

@@ -25,6 +25,8 @@ var ownWaiting = map[string]string{
 	"internal/agent/operator/listener.accept": "it pauses only after a failure",
 	"internal/platform/lab/drill.fillDisks":   "it pauses only after a failure",
 	"internal/agent/operator/listener.wait":   "a rate limit, which a client must not cut short",
+	"internal/agent/syslogdevice.Run":         "each pause depends on the size of the last batch",
+	"internal/agent/syslogdevice.deliver":     "a last attempt follows the end of the context",
 	"cmd/hostcheck.pause":                     "it is the timer of a wait.Schedule",
 }
 

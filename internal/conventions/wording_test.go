@@ -16,13 +16,14 @@ import (
 var foreignWording = []string{
 	"json: ", "json: unknown field ", "unknown field", "yaml: ", // the decoders
 	"certificate", "remote error: ", "tls: ", // crypto/tls
-	"not a directory",            // the kernel; a capture stores its errors as text
-	"no space left",              // the kernel, through the server
-	"already in use",             // Vault
+	"not a directory",                     // the kernel; a capture stores its errors as text
+	"no space left",                       // the kernel, through the server
+	"already in use", "permission denied", // Vault
 	"Signature expired", "delet", // AWS
-	"guest-shutdown", // QEMU
-	"refused",        // gVisor
-	"[redacted]",     // a marker, and no wording
+	"guest-shutdown",   // QEMU
+	"refused",          // gVisor
+	"the evidence is ", // the procedures of the catalogue, which reports store
+	"[redacted]",       // a marker, and no wording
 }
 
 var (

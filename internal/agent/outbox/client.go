@@ -66,9 +66,12 @@ func (c Client) Flush(ctx context.Context) (Status, error) {
 		hasFailed := store.Error != "" && store.TriedAt.After(sealedAt)
 		return store.Waiting > 0 && !hasFailed
 	}
-	for slices.ContainsFunc(s.Stores, isPending) && wait.Sleep(ctx, 200*time.Millisecond) == nil {
+	for range wait.Every(200 * time.Millisecond).Attempts(ctx) {
 		if now, err := c.Status(ctx); err == nil {
 			s = now
+		}
+		if !slices.ContainsFunc(s.Stores, isPending) {
+			break
 		}
 	}
 	return s, s.checkUploaded()

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -99,7 +98,7 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 
 // explain recognizes an earlier image, and a host that has today's hostcheck but was hardened by an earlier release.
 func explain(err error) error {
-	if e := operator.ErrorOf(err); e.Code == operator.Forbidden && strings.Contains(e.Message, "requires the role admin") {
+	if operator.ErrorOf(err).RequiresAdmin() {
 		return hints.With(errors.New("the node runs a release before 0.6.0, which hands out archives only to admins"),
 			"have an admin roll out a current image, which knows the role fetcher")
 	}
