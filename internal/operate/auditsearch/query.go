@@ -76,15 +76,16 @@ func (m *matcher) matches(e *entry) bool {
 	case len(m.People) > 0 && !slices.ContainsFunc(m.People, e.isBy):
 		return false
 	}
-	return m.paths == nil || m.matchesPath(&e.Request)
+	return m.paths == nil || m.matchesPath(e)
 }
 
 // isPast reports whether a time lies after the period.
 func (q Query) isPast(at time.Time) bool { return !q.Until.IsZero() && !at.Before(q.Until) }
 
 // matchesPath tries the path of the API and the one that "vault kv" takes, each with and without the namespace.
-func (m *matcher) matchesPath(r *request) bool {
-	for _, p := range [...]string{r.Path, r.kvPath()} {
+func (m *matcher) matchesPath(e *entry) bool {
+	r := &e.Request
+	for _, p := range [...]string{r.Path, r.kvPath(), e.refusedPreflight()} {
 		if p == "" {
 			continue
 		}
@@ -111,4 +112,14 @@ func (r *request) kvPath() string {
 		return ""
 	}
 	return mount + name
+}
+
+// refusedPreflight returns the path whose mount a client was not allowed to look up, or "". "vault kv" begins with that
+// request, so it is the only trace of an attempt by somebody who has no right in the engine.
+func (e *entry) refusedPreflight() string {
+	secret, isPreflight := strings.CutPrefix(e.Request.Path, "sys/internal/ui/mounts/")
+	if !isPreflight || e.result() != Denied {
+		return ""
+	}
+	return secret
 }

@@ -45,6 +45,17 @@ func TestPathsMatchAsPeopleTypeThem(t *testing.T) {
 	}
 }
 
+// "vault kv get" first asks for the secret's mount, and sends nothing more if that is denied.
+func TestPathFindsARefusedPreflight(t *testing.T) {
+	const preflight = `"request":{"mount_type":"system","mount_point":"sys/","path":"sys/internal/ui/mounts/secret/payments/db"}`
+	for outcome, want := range map[string]bool{`"error":"permission denied",`: true, "": false} {
+		e := parsed(t, outcome+preflight)
+		if newMatcher(Query{Paths: []string{"secret/payments/db"}}).matches(e) != want {
+			t.Errorf("with %q: want %t", outcome, want)
+		}
+	}
+}
+
 func TestPeopleAreNamedAndFound(t *testing.T) {
 	for members, c := range map[string]struct{ shown, matches, others string }{
 		`"auth":{"display_name":"cert-admins","metadata":{"cert_name":"admins","common_name":"alice@admins"}}`: {"alice cert-admins", "alice Alice alice@admins cert-admins", "ali lice"},
