@@ -19,6 +19,7 @@ tests:
       - {series: 'hostcheck_gate_open{instance="n1"}', values: '1x300'}
       - {series: 'hostcheck_gate_open{instance="n2"}', values: '1x4 0x296'}
       - {series: 'hostcheck_drift_total{instance="n3", check="memory-swap-off"}', values: '0x9 1x291'}
+      - {series: 'hostcheck_drift_total{instance="n1", check="api-autopilot-healthy"}', values: '0x9 1x291'}
       - {series: 'hostcheck_baseline_info{instance="n1", digest="d1"}', values: '1x300'}
       - {series: 'hostcheck_baseline_info{instance="n2", digest="d1"}', values: '1x300'}
       - {series: 'hostcheck_baseline_info{instance="n3", digest="d2"}', values: '1x300'}

@@ -124,7 +124,8 @@ groups:
             {{- if eq $i 0 }} by{{ else }},{{ end }} {{ $control.Labels.check }}{{ end }}
           description: "The node failed verification at boot. A new node from the same image may fail too, so read the report before you replace it. See imagebuild help node-down."
       - alert: StrongroomDrift
-        expr: increase(hostcheck_drift_total[15m]) > 0
+        # Autopilot's health changes whenever another member restarts, and has alerts of its own.
+        expr: increase(hostcheck_drift_total{check!="api-autopilot-healthy"}[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.check }} has drifted on {{ or $labels.node $labels.instance }}"
