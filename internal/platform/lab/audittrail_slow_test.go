@@ -15,19 +15,21 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
 // auditedLab is a lab with the defaults, and a client that numbers its requests.
 type auditedLab struct {
 	*user
-	client *numberingClient
+	client     *numberingClient
+	prometheus *promtest.Watcher
 }
 
 func TestAuditLogOutlivesItsMachines(t *testing.T) {
 	l := startAudited(install(t, emptyDisk(t)), "")
 	l.rotate()
 	l.upgrade()
-	l.client.requireAnswers()
+	l.requireCalm()
 	l.losePower()
 	l.replaceActiveNode()
 	l.fetchAsAJob()
@@ -45,7 +47,7 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 	l.awaitUpload(c)
 	l.rotate()
 	l.upgrade()
-	l.client.requireAnswers()
+	l.requireCalm()
 
 	// The entries of the outage must also outlast a power cut.
 	c.store.Stop(syscall.SIGKILL)
@@ -63,7 +65,9 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 func startAudited(u *user, flags string) auditedLab {
 	u.writeDirectory("--platform container " + flags)
 	u.start()
-	return auditedLab{u, startNumbering(u)}
+	l := auditedLab{u, startNumbering(u), promtest.Watch(u.t, filepath.Join(u.home, "try"))}
+	l.prometheus.AwaitService(u.t, 3)
+	return l
 }
 
 // rotate has the server write more than audit_rotate_size, and waits until it has begun a new file.
@@ -107,19 +111,27 @@ func (l auditedLab) awaitUpload(c *company) {
 func (l auditedLab) losePower() {
 	l.types("imagebuild lab kill try --yes")
 	l.types("imagebuild audit try --path secret/first >/dev/null")
+	l.prometheus.Await(l.t, noActiveNode, 2*time.Minute)
 	l.resume()
 }
 
 func (l auditedLab) resume() {
 	l.types(up)
 	l.client.connect()
+	l.requireCalm(noActiveNode)
+}
+
+// requireCalm requires service, and that no other critical alerts have fired since the last call.
+func (l auditedLab) requireCalm(alerts ...string) {
 	l.client.requireAnswers()
+	l.prometheus.AwaitService(l.t, 3)
+	l.prometheus.RequireNoPage(l.t, alerts...)
 }
 
 // replaceActiveNode destroys the machine that has the most entries.
 func (l auditedLab) replaceActiveNode() {
 	l.types(up + " --replace-machine " + l.activeNode())
-	l.client.requireAnswers()
+	l.requireCalm()
 }
 
 func (l auditedLab) fetchAsAJob() {
