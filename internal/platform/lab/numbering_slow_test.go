@@ -4,6 +4,7 @@ package lab
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,9 +86,10 @@ func (c *numberingClient) send(path string) {
 	c.answered = append(c.answered, path)
 }
 
-// sendLongRequest makes the audit log grow by about 40 kB. The secret does not exist.
+// sendLongRequest makes the audit log grow by about 80 kB, because the server hashes each value.
 func (c *numberingClient) sendLongRequest() {
-	_ = c.server.Load().Try(http.MethodGet, "secret/data/"+strings.Repeat("long", 5000), nil, nil)
+	values := map[string]any{"data": map[string]any{"list": slices.Repeat([]string{"a"}, 1000)}}
+	must.NoError(c.t, c.server.Load().Try(http.MethodPut, "secret/data/long/"+rand.Text(), values, nil))
 }
 
 func (c *numberingClient) answers() []string {
