@@ -109,8 +109,10 @@ func (l auditedLab) awaitUpload(c *company) {
 }
 
 func (l auditedLab) losePower() {
+	l.types("imagebuild snapshot fetch try")
+	l.client.requireAnswers()
 	l.types("imagebuild lab kill try --yes")
-	l.types("imagebuild audit try --path secret/first >/dev/null")
+	l.types("imagebuild audit try --path secret/first --operation read", "owner", "secret/data/first")
 	l.prometheus.Await(l.t, noActiveNode, 2*time.Minute)
 	l.resume()
 }
