@@ -37,8 +37,9 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	if !record.Teardown.Finished {
 		v, err = r.Observe(ctx)
 	}
-	if !record.Teardown.Finished && len(v.Nodes) == 0 {
-		addUnlocated(&s, record.Audit, cmp.Or(err, errors.New("no machine is running")))
+	shouldHaveNodes := record.ClusterID != "" && !record.Teardown.Finished
+	if len(v.Nodes) == 0 && (shouldHaveNodes || err != nil) {
+		addUnlocated(&s, record.Audit, r.Provider.Cluster().Size, cmp.Or(err, errors.New("no machine is running")))
 	}
 	if err := addAuditStores(ctx, r, v, &s); err != nil {
 		s.Unreadable = fmt.Errorf("cannot read the object store: %w", err)
@@ -51,7 +52,7 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 }
 
 // addUnlocated takes the nodes from the record, because the platform names none while the whole cluster is off.
-func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, reason error) {
+func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, size int, reason error) {
 	var nodes []string
 	for _, stream := range streams {
 		if !stream.HasEnded() && !slices.Contains(nodes, stream.Head.Node) {
@@ -59,7 +60,8 @@ func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, reason
 			s.AddUnasked(stream.Head.Node, reason)
 		}
 	}
-	if len(nodes) == 0 {
+	// A node that has only been a standby at each up has no stream there, and may have become active since.
+	if len(nodes) == 0 || len(nodes) < size {
 		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(reason).Message)
 	}
 }
