@@ -1,6 +1,7 @@
 package clusterdir
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,11 +11,19 @@ import (
 // AuditStream is what the directory knows of one stream of the audit log. Without it, nothing would show that somebody has
 // deleted the last pieces of a destroyed machine, or all of them.
 type AuditStream struct {
-	Head audittrail.Piece `json:"head"`
-	Host string           `json:"host"`
-	End  AuditEnd         `json:"end,omitzero"`
+	Head audittrail.Piece `json:"head,omitzero"`
+	// Standby takes the place of Head for a node that has written no entry yet. It can become active and fail between two runs.
+	Standby AuditStandby `json:"standby,omitzero"`
+	Host    string       `json:"host"`
+	End     AuditEnd     `json:"end,omitzero"`
 	// Former means that its cluster was deleted with its backups. People may delete its pieces too, so only a search misses them.
 	Former bool `json:"former,omitempty"`
+}
+
+// AuditStandby is a node without a stream.
+type AuditStandby struct {
+	Name   string `json:"name"`
+	NodeID string `json:"node_id"`
 }
 
 // AuditEnd says how a stream has ended.
@@ -35,6 +44,11 @@ const (
 // HasEnded reports whether a command has destroyed the stream's machine.
 func (s AuditStream) HasEnded() bool { return s.End.How != "" }
 
+// Node returns the name of the stream's node.
+func (s AuditStream) Node() string { return cmp.Or(s.Head.Node, s.Standby.Name) }
+
+func (s AuditStream) key() string { return cmp.Or(s.Head.Stream, s.Standby.NodeID) }
+
 // AuditStreams has one entry for each stream, in the order in which they were first seen.
 type AuditStreams []AuditStream
 
@@ -42,9 +56,9 @@ type AuditStreams []AuditStream
 func (all AuditStreams) With(news ...AuditStream) AuditStreams {
 	all = slices.Clone(all)
 	for _, s := range news {
-		i := all.index(s.Head.Stream)
+		i := all.index(s.key())
 		switch {
-		case s.Head.IsZero():
+		case s.key() == "":
 		case i < 0:
 			all = append(all, s)
 		case s.Head.Number >= all[i].Head.Number:
@@ -54,14 +68,25 @@ func (all AuditStreams) With(news ...AuditStream) AuditStreams {
 	return all
 }
 
-func (all AuditStreams) index(stream string) int {
-	return slices.IndexFunc(all, func(s AuditStream) bool { return s.Head.Stream == stream })
+func (all AuditStreams) index(key string) int {
+	return slices.IndexFunc(all, func(s AuditStream) bool { return s.key() == key })
 }
 
 // merge joins two copies of the record. Of equal heads, the one with an end counts.
 func (all AuditStreams) merge(others AuditStreams) AuditStreams {
 	ended := slices.DeleteFunc(slices.Clone(all), func(s AuditStream) bool { return !s.HasEnded() })
 	return all.With(others...).With(ended...)
+}
+
+// WithStandbysEnded returns the list after the machine at a host has gone. Its streams, if any, say what became of its entries.
+func (all AuditStreams) WithStandbysEnded(host string, end AuditEnd) AuditStreams {
+	all = slices.Clone(all)
+	for i, s := range all {
+		if s.Host == host && s.Head.IsZero() && !s.HasEnded() {
+			all[i].End = AuditEnd{How: AuditSaved, By: end.By, Time: end.Time}
+		}
+	}
+	return all
 }
 
 // LastAt returns the stream of the last machine at a host. It is zero if there is none.

@@ -56,6 +56,10 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 		return r, err
 	}
 	d.addAuditLog(ctx, &r, record)
+	if !record.Teardown.Finished && len(record.Audit) > 0 {
+		r.add(false, "The directory %s with its keys. Keep it as long as you need the audit log. You can start an empty cluster from it.", d.Dir)
+		return r, nil
+	}
 	if !record.Teardown.Finished {
 		r.add(false, "The directory %s with its keys. Delete it, or start an empty cluster from it.", d.Dir)
 		return r, nil

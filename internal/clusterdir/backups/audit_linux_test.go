@@ -140,3 +140,18 @@ func TestStatusOfTheAuditLog(t *testing.T) {
 		})
 	}
 }
+
+// The node can have become active, and have failed, since the last up.
+func TestSearchWarnsOfALostNodeThatHadWrittenNothingAtTheLastUp(t *testing.T) {
+	run := &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Access: alice{}, Provider: unrendered{}, Say: func(string) {}}
+	host := "192.0.2.1"
+	standby := clusterdir.AuditStream{Standby: clusterdir.AuditStandby{Name: "prod-2", NodeID: "id"}, Host: host}
+	must.NoError(t, run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = r.Audit.With(standby) }))
+	for range 2 {
+		must.NoError(t, auditRecord{run}.Lost(host))
+	}
+	sources := must.Get(AuditSources(t.Context(), run, time.Time{}, time.Time{}))
+	if len(sources.Warnings) != 1 || !strings.Contains(sources.Warnings[0], "prod-2 was destroyed") {
+		t.Errorf("warnings: %q", sources.Warnings)
+	}
+}

@@ -35,17 +35,20 @@ func (r auditRecord) Saved(host string, heads []audittrail.Piece, place string) 
 		for _, head := range heads {
 			record.Audit = record.Audit.With(clusterdir.AuditStream{Head: head, Host: host, End: end})
 		}
+		record.Audit = record.Audit.WithStandbysEnded(host, end)
 	})
 }
 
 func (r auditRecord) Lost(host string) error {
 	record, err := r.Dir.Record()
 	stream := record.Audit.LastAt(host)
-	if err != nil || stream.Head.IsZero() || stream.HasEnded() {
+	if err != nil || stream.Host != host || stream.HasEnded() {
 		return err
 	}
 	stream.End = r.end(clusterdir.AuditLost)
-	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Audit = record.Audit.With(stream) })
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+		record.Audit = record.Audit.With(stream).WithStandbysEnded(host, stream.End)
+	})
 }
 
 // RecordAuditHeads has the nodes that serve seal their entries, and records their heads. A node that fails is left out,
@@ -58,6 +61,10 @@ func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View)
 	}
 	var news []clusterdir.AuditStream
 	for i, sealed := range nodeclient.Each(ctx, clusterdir.Clients(nodes), seal) {
+		if sealed.Err == nil && len(sealed.Result.Heads) == 0 {
+			standby := clusterdir.AuditStandby{Name: nodes[i].Name, NodeID: nodes[i].Status.NodeID}
+			news = append(news, clusterdir.AuditStream{Standby: standby, Host: nodes[i].Host()})
+		}
 		for _, head := range sealed.Result.Heads {
 			news = append(news, clusterdir.AuditStream{Head: head, Host: nodes[i].Host()})
 		}

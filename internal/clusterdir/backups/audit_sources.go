@@ -29,8 +29,7 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 		endsBefore := stream.End.Time.Before(since)
 		beginsLater := !until.IsZero() && stream.Head.Last.After(until)
 		if stream.End.How == clusterdir.AuditLost && !endsBefore && !beginsLater {
-			s.Warn("%s was destroyed on %s without handing out its last entries, so those after %s may be incomplete.",
-				stream.Head.Node, stream.End.Time.Format(time.DateOnly), stream.Head.Last.Format(time.RFC3339))
+			warnOfLoss(&s, stream)
 		}
 	}
 	var v clusterdir.View
@@ -51,16 +50,25 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	return s, ctx.Err()
 }
 
+func warnOfLoss(s *auditfetch.Sources, stream clusterdir.AuditStream) {
+	affected := "any that it wrote"
+	if !stream.Head.IsZero() {
+		affected = "those after " + stream.Head.Last.Format(time.RFC3339)
+	}
+	s.Warn("%s was destroyed on %s without handing out its last entries, so %s may be incomplete.",
+		stream.Node(), stream.End.Time.Format(time.DateOnly), affected)
+}
+
 // addUnlocated takes the nodes from the record, because the platform names none while the whole cluster is off.
 func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, size int, reason error) {
 	var nodes []string
 	for _, stream := range streams {
-		if !stream.HasEnded() && !slices.Contains(nodes, stream.Head.Node) {
-			nodes = append(nodes, stream.Head.Node)
-			s.AddUnasked(stream.Head.Node, reason)
+		if !stream.HasEnded() && !slices.Contains(nodes, stream.Node()) {
+			nodes = append(nodes, stream.Node())
+			s.AddUnasked(stream.Node(), reason)
 		}
 	}
-	// A node that has only been a standby at each up has no stream there, and may have become active since.
+	// A node that has not served at the end of an up is not recorded.
 	if len(nodes) == 0 || len(nodes) < size {
 		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(reason).Message)
 	}
