@@ -77,7 +77,7 @@ func TestDirectoryIsAllThatPeopleNeed(t *testing.T) {
 	s.alice.does("login "+dir, "no node serves", "VAULT_ADDR=", "STRONGROOM_BREAK_GLASS=")
 	s.bob.does("unseal --dry-run "+dir, "Save the share of bob", "Give the share of bob")
 	s.requireKept(2)
-	if result := s.bob.does("unseal --format json "+dir, "Saved the share of bob", "127.0.0.2 does not answer"); !json.Valid([]byte(result)) {
+	if result := s.bob.does("unseal --format json "+dir, "Saved the share of bob", "does not answer, and is not known as a member"); !json.Valid([]byte(result)) {
 		t.Error("the output is not JSON")
 	}
 	s.requireKept(1)
@@ -104,7 +104,7 @@ func TestDirectorySuppliesNamesAndLoginsAndRevokesItsTokens(t *testing.T) {
 		s.server.Call(t, http.MethodGet, "auth/token/accessors?list=true", nil, &list)
 		return len(list.Data.Keys)
 	}
-	s.dave.does("node status "+dir+" --node prod-1", s.api.Address)
+	s.dave.does("node status "+dir+" --node prod-1", "prod-1  first")
 	s.alice.does("shares fetch "+dir, "Saved the share of alice")
 	s.alice.does("rekey status " + dir)
 	before := tokens()

@@ -168,7 +168,7 @@ func TestDirectoryUnlocksAllNodes(t *testing.T) {
 		})
 		return line
 	}
-	requireNodeCommand(t, typed("firmware announce"), exitOK, "node-b")
+	requireNodeCommand(t, typed("firmware announce"), exitOK, "prod-3")
 	if nodes[0].Status().Announced != nil || nodes[1].Status().Announced == nil {
 		t.Fatal("the change is not announced for prod-3 alone")
 	}
