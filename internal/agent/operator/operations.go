@@ -139,7 +139,7 @@ func Operations() []Operation {
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},
 		{Stop, Admin, Destroys, "control", 5 * time.Minute},
-		{ExpectInit, Admin, Changes, "control", time.Minute},
+		{ExpectInit, Admin, Destroys, "control", time.Minute},
 
 		{SetClock, Admin, Destroys, "control", time.Minute},
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},

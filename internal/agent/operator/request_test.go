@@ -29,7 +29,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe latest-stored ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "convene recover reset stop set-clock announce escrow unlock ",
+		operator.Admin:    "convene recover reset stop expect-init set-clock announce escrow unlock ",
 		operator.Fetcher:  "archives download record seal-audit audit-months list-pieces download-pieces note-fetched ",
 		operator.Holder:   "seal attest identify shares receipt deposit deposits unseal ceremony approve remember forget rekey-backup expect-rekey ",
 	} {

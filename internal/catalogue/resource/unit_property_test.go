@@ -41,6 +41,8 @@ var busTexts = []struct {
 	{"AmbientCapabilities", "CAP_IPC_LOCK", []string{"cap_ipc_lock"}, []string{"", "cap_ipc_lock cap_setuid"}},
 	{"Requires", "hostcheck-gate.service", []string{"hostcheck-gate.service", "system.slice hostcheck-gate.service sysinit.target"}, []string{"", "sysinit.target", "xhostcheck-gate.service"}},
 	{"After", "hostcheck-gate.service", []string{"basic.target hostcheck-gate.service"}, []string{"basic.target"}},
+	{"Wants", "hostcheck-syslog.service", []string{"network-online.target hostcheck-syslog.service"}, []string{"", "network-online.target"}},
+	{"After", "hostcheck-syslog.service", []string{"basic.target hostcheck-syslog.service"}, []string{"basic.target"}},
 	{"ProtectSystem", "strict", []string{"strict"}, []string{"full", "yes", "no", ""}},
 	{"ProtectHome", "yes", []string{"yes"}, []string{"no", "read-only", "tmpfs"}},
 	{"ProtectProc", "invisible", []string{"invisible"}, []string{"default", "noaccess"}},
@@ -117,7 +119,8 @@ func TestEverySettingOfTheCatalogueIsTried(t *testing.T) {
 				}
 				for name, value := range u.Properties {
 					boolean := value == "yes" && (strings.HasPrefix(name, "P") || strings.HasPrefix(name, "R") || name == "LockPersonality" || name == "MemoryDenyWriteExecute")
-					if !boolean && !tried[name+"="+value] {
+					isReadFromFiles := name == "BindReadOnlyPaths" // TestUnitPropertyLooksUpOpaqueSettingsInTheLoadedFiles
+					if !boolean && !isReadFromFiles && !tried[name+"="+value] {
 						t.Errorf("%s: %s=%s is not among the texts of the bus", c.ID, name, value)
 					}
 				}
