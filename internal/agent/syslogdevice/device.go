@@ -83,7 +83,8 @@ func (d *Device) begin() error {
 
 // resume accepts entries, which an earlier run may have refused.
 func (d *Device) resume() error {
-	for d.isDrained = false; !d.isDrained; {
+	d.isDrained = false
+	for !d.isDrained {
 		if _, err := d.receive(time.Now()); err != nil {
 			return err
 		}
