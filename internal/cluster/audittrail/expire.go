@@ -12,7 +12,12 @@ import (
 // Expire deletes the pieces that are older than keep, and returns their number. Only days from which the store has a
 // piece count towards that age, so a clock that jumps ahead deletes one day more at most. A piece that the store's own
 // rules protect stays. It lists all months, so once a day is enough.
+//
+// Without keep, nothing expires: a host has none from the installation of a package until it is configured again.
 func (s Store) Expire(ctx context.Context, now time.Time, keep time.Duration) (removed int, err error) {
+	if keep <= 0 {
+		return 0, nil
+	}
 	months, err := s.Months(ctx, time.Time{})
 	if err != nil {
 		return 0, err

@@ -93,6 +93,15 @@ func TestExpiryCountsOnlyDaysWithPieces(t *testing.T) {
 	}
 }
 
+func TestNothingExpiresWithoutARetention(t *testing.T) {
+	store := In(snapshot.File{Directory: t.TempDir()}, "prod")
+	w, _ := newWriter(t)
+	fill(t, store, &w, -3, -2, -1, 0)
+	if removed, err := store.Expire(t.Context(), noon, 0); removed > 0 || err != nil {
+		t.Errorf("removed %d: %v", removed, err)
+	}
+}
+
 func TestAgeAndZstdReadAPiece(t *testing.T) {
 	directory := t.TempDir()
 	w, identity := newWriter(t)
