@@ -20,29 +20,33 @@ const (
 )
 
 // Upload copies the waiting pieces to the stores. Each store proceeds on its own, and the outbox learns each result.
+// It returns an error unless every store then has all pieces.
 func (c Client) Upload(ctx context.Context, stores []objectstore.Store) error {
 	errs := make([]error, len(stores))
+	end := time.Now().Add(uploadTime)
 	var uploads sync.WaitGroup
 	for i, store := range stores {
-		uploads.Go(func() { errs[i] = c.uploadTo(ctx, store) })
+		uploads.Go(func() { errs[i] = c.uploadTo(ctx, store, end) })
 	}
 	uploads.Wait()
 	return errors.Join(errs...)
 }
 
 // uploadTo goes on until no piece waits, because the outbox cannot start another upload meanwhile.
-func (c Client) uploadTo(ctx context.Context, store objectstore.Store) error {
-	for end := time.Now().Add(uploadTime); time.Now().Before(end); {
+func (c Client) uploadTo(ctx context.Context, store objectstore.Store, end time.Time) error {
+	for {
 		waiting, err := call[[]Held](ctx, c, "waiting", request{Place: store.Name()})
 		if err != nil || len(waiting) == 0 {
 			return err
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("%d pieces of the audit log still wait for %s", len(waiting), store.Name())
 		}
 		through, failure := c.copyPieces(ctx, store, waiting, end)
 		if err := errors.Join(failure, c.report(ctx, store.Name(), through, failure)); err != nil {
 			return fmt.Errorf("cannot upload audit entries to %s: %w", store.Name(), err)
 		}
 	}
-	return nil
 }
 
 // report also works after the end of ctx, so that an interrupted upload is not repeated.

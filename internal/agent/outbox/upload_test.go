@@ -67,6 +67,19 @@ func TestEachStoreGetsAllPiecesDespiteAnOutage(t *testing.T) {
 	}
 }
 
+// A node that is switched off for good repeats the upload until it succeeds.
+func TestUploadThatRunsOutOfTimeFailsIfPiecesWait(t *testing.T) {
+	store := newBucket(t, "a")
+	m := newMachine(t, store)
+	past := time.Now().Add(-time.Second)
+	must.NoError(t, m.client.uploadTo(t.Context(), store, past))
+	m.write()
+	m.seal()
+	if err := m.client.uploadTo(t.Context(), store, past); err == nil {
+		t.Error("the upload has succeeded without the piece")
+	}
+}
+
 func TestDamagedPieceIsCountedAndHoldsBackNoOther(t *testing.T) {
 	store := newBucket(t, "a")
 	m := newMachine(t, store)
