@@ -71,7 +71,7 @@ func readRetention(rule string) (logs.Retention, error) {
 	return retention, err
 }
 
-// startOutbox does nothing on a host of an earlier release, whose unit has no socket and cannot write the audit partition.
+// startOutbox does nothing without a socket: see [outbox.Client.IsInstalled].
 func startOutbox(ctx context.Context, tasks *errgroup.Group, log *slog.Logger) error {
 	listeners, err := activation.Listeners()
 	if err != nil || len(listeners) == 0 {

@@ -28,7 +28,8 @@ type Client struct {
 	Root string
 }
 
-// IsInstalled is false on a host that has the units of an earlier release.
+// IsInstalled is false on a host that was hardened before 0.6.0 and has got a newer package. Its baseline and its AppArmor
+// profiles allow no outbox, so systemd does not open the socket.
 func (c Client) IsInstalled() bool {
 	_, err := os.Stat(filepath.Join(c.Root, SocketPath))
 	return !errors.Is(err, fs.ErrNotExist)

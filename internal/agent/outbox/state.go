@@ -108,11 +108,6 @@ func (s *state) beginStream() {
 	_, s.Key, _ = ed25519.GenerateKey(nil) // The system's random numbers never fail.
 }
 
-// ownStream returns the name of the stream that Key signs.
-func (s state) ownStream() string {
-	return audittrail.Writer{Key: s.Key}.Lost(time.Time{}).Stream
-}
-
 // Held is a piece in the outbox.
 type Held struct {
 	audittrail.Listed
@@ -198,7 +193,7 @@ func (o *Outbox) loadPieces(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := o.state.ownStream()
+	own := audittrail.Writer{Key: o.state.Key}.Stream()
 	for _, cluster := range clusters {
 		pieces, err := o.store(cluster).ListSince(ctx, time.Time{})
 		if err != nil {

@@ -86,11 +86,14 @@ func (w Writer) next(first, last time.Time) Piece {
 		First:  inSeconds(first),
 		Last:   inSeconds(last),
 		Node:   node[:min(len(node), 64)],
-		Stream: fingerprint(w.publicKey()),
+		Stream: w.Stream(),
 		Number: w.Head.Number + 1,
 		After:  w.Head.Last,
 	}
 }
+
+// Stream returns the name of the stream that Key signs.
+func (w Writer) Stream() string { return fingerprint(w.publicKey()) }
 
 func (w Writer) publicKey() ed25519.PublicKey { return w.Key.Public().(ed25519.PublicKey) }
 

@@ -2,8 +2,6 @@ package backupapi
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -57,10 +55,8 @@ func ReadAuditStatus(root string, hasSnapshotBlock bool) (*operator.AuditStatus,
 	if published != nil {
 		status = auditStatusOf(*published)
 	}
-	_, noSocket := os.Lstat(filepath.Join(root, outbox.SocketPath))
-	if hasSnapshotBlock && noSocket == nil {
-		status.Sealing = true
-	}
+	shouldSeal := hasSnapshotBlock && outbox.Client{Root: root}.IsInstalled()
+	status.Sealing = status.Sealing || shouldSeal
 	if !status.Sealing && len(status.Heads) == 0 {
 		return nil, err
 	}
