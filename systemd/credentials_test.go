@@ -38,3 +38,20 @@ func TestUnitsLoadTheCredentials(t *testing.T) {
 		}
 	}
 }
+
+// systemd gives credentials only to the commands that start a unit.
+func TestNoUnitWithCredentialsWorksInExecStop(t *testing.T) {
+	err := fs.WalkDir(systemd.Files, ".", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".service") {
+			return err
+		}
+		content, err := fs.ReadFile(systemd.Files, path)
+		if strings.Contains(string(content), "\nLoadCredential=") && strings.Contains(string(content), "\nExecStop") {
+			t.Errorf("%s stops with a command that cannot read its credentials", path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -13,7 +13,6 @@ import (
 // A service that can use the network can fail because something outside is away, and nobody can log in to start it again.
 func TestServicesThatUseTheNetworkAreTriedAgain(t *testing.T) {
 	otherwise := map[string]string{
-		"hostcheck-leave.service":     "it runs at shutdown",
 		"hostcheck-upload.service":    "the outbox asks for it again",
 		"strongroom-recovery.service": "the agent starts it again",
 		"strongroom-install.service":  "the program repeats the download without a limit",

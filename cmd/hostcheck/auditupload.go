@@ -40,8 +40,7 @@ encrypted from hostcheck-audit.service, and cannot read the audit log.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
 			if last {
-				<-ctx.Done()
-				ctx = context.WithoutCancel(ctx)
+				ctx = awaitStop(ctx)
 			}
 			if err := uploadAudit(ctx, last); err != nil {
 				return &exit{exitFail, err}

@@ -18,7 +18,7 @@ import (
 )
 
 func leaveCommand() *cobra.Command {
-	var retire, risk bool
+	var retire, risk, atShutdown bool
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "leave",
@@ -50,13 +50,19 @@ cluster can lose it right away. This does not apply to a node that watches the n
 			if err := confirm(cmd, steps); err != nil {
 				return err
 			}
-			return leave(cmd.Context(), retire, cluster.Retirement{Wait: timeout, RiskQuorum: risk})
+			ctx := cmd.Context()
+			if atShutdown {
+				ctx = awaitStop(ctx)
+			}
+			return leave(ctx, retire, cluster.Retirement{Wait: timeout, RiskQuorum: risk})
 		},
 	}
 	cmd.Flags().BoolVar(&retire, "retire", false, "remove this node from its cluster for good")
 	commandline.Timeout(cmd, &timeout, 5*time.Minute,
 		"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait", "wait")
 	cmd.Flags().BoolVar(&risk, "risk-quorum", false, "with --retire: remove this node even if the cluster may lose its quorum and go down")
+	cmd.Flags().BoolVar(&atShutdown, "at-shutdown", false, "wait for the signal of a shutdown first (hostcheck-leave.service)")
+	_ = cmd.Flags().MarkHidden("at-shutdown") // The flag exists.
 	return commandline.Changes(cmd, commandline.Change{
 		What:      "the cluster: has this node step down, or removes it for good",
 		RunByUnit: true,
