@@ -12,12 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
 )
-
-// usualAuditRetention is the default of keep_audit_for, for a search that cannot read node.hcl.
-const usualAuditRetention = 365 * 24 * time.Hour
 
 // newSearch opens the key before it asks any node.
 func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Search, error) {
@@ -38,7 +36,7 @@ func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Sea
 	search.Sources = sources.All
 	search.Heads = sources.Heads
 	search.Unreadable = sources.Unreadable
-	search.KeptSince = time.Now().Add(-cmp.Or(sources.Keep, usualAuditRetention))
+	search.KeptSince = time.Now().Add(-cmp.Or(sources.Keep, node.DefaultKeepAuditFor()))
 	return search, err
 }
 

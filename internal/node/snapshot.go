@@ -40,6 +40,9 @@ type Snapshot struct {
 	Sinks []SnapshotSink `json:"sinks,omitempty" hcl:"sink,block" min:"1" kinds:"snapshot sink"`
 }
 
+// DefaultKeepAuditFor is for a program that cannot read node.hcl.
+func DefaultKeepAuditFor() time.Duration { return hclfile.DefaultDuration[Snapshot]("KeepAuditFor") }
+
 // ObjectStores returns the sinks that outlive the node.
 func (s Snapshot) ObjectStores() []SnapshotSink {
 	return slices.DeleteFunc(slices.Clone(s.Sinks), func(sink SnapshotSink) bool { return sink.Type == "file" })

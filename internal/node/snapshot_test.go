@@ -109,3 +109,10 @@ func TestSnapshotErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultKeepAuditForIsThatOfABlock(t *testing.T) {
+	block, err := ParseSnapshot("node.hcl", []byte("snapshot {\nrecipients = [\""+recipient+"\"]\nsink \"file\" {}\n}\n"))
+	if err != nil || block.KeepAuditFor != DefaultKeepAuditFor() {
+		t.Errorf("got %s, and the block %+v: %v", DefaultKeepAuditFor(), block, err)
+	}
+}

@@ -3,6 +3,7 @@ package hclfile
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -64,6 +65,12 @@ func durationBetween(lowest, highest string) Format {
 	}
 }
 
+// DefaultDuration returns the tag default of a struct's field. It panics if that is no duration.
+func DefaultDuration[T any](field string) time.Duration {
+	f, _ := reflect.TypeFor[T]().FieldByName(field)
+	return bound(parseDuration(f.Tag.Get("default")))
+}
+
 // durationPart is an amount with its unit. M is missing because it could mean months.
 var durationPart = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) ?(ms|[smhdwSHDW]) ?`)
@@ -91,7 +98,7 @@ func parseDuration(text string) (time.Duration, error) {
 	return time.ParseDuration(hours.String())
 }
 
-// bound returns the value of the tag min or max.
+// bound returns the value of the tag min, max or default.
 func bound[T any](value T, err error) T {
 	if err != nil {
 		panic("a number or a duration needs the tags min and max: " + err.Error())
