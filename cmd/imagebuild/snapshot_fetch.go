@@ -6,9 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
@@ -175,9 +177,42 @@ func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
 	if len(f.asked) == 0 && clusterOf(c).dir != "" {
 		return nil, hints.With(errors.Join(unreachable, errors.New("no node answers")), fromStore)
 	}
+	if err := checkMayFetch(c, statuses); err != nil {
+		return nil, err
+	}
 	f.copyAudit = func(into *auditfetch.Copier) error { return into.FromNodes(c.Context(), statuses) }
 	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
 	return offers, errors.Join(unreachable, err)
+}
+
+// checkMayFetch returns one error if the nodes would refuse each request. They report any other failure themselves.
+func checkMayFetch(c *cobra.Command, statuses auditfetch.Statuses) error {
+	var refusal error
+	for _, s := range statuses {
+		if s.Err != nil {
+			continue
+		}
+		hello, err := s.Node.Hello(c.Context())
+		switch {
+		case err != nil || hello.Client.Role.Includes(operator.Fetcher):
+			return nil
+		case s.Result.Image.FeatureLevel.Has(feature.SafeDefaults):
+			return notAFetcher(clusterOf(c), hello.Client)
+		}
+		refusal = hints.With(errors.New("the nodes run a release before 0.6.0, which hands out archives only to admins"),
+			"have an admin roll out a current image, which knows the role fetcher")
+	}
+	return refusal
+}
+
+// notAFetcher prefers the directory's word, because a provisioner is a reader to the nodes.
+func notAFetcher(k *connection, client operator.Client) error {
+	hint := "use a certificate with one of those roles"
+	if k.access != nil {
+		client.Name, client.Role = k.access.Person()
+		hint = "name the private key of a fetcher or an admin with --identity"
+	}
+	return hints.With(fmt.Errorf("this command requires the role fetcher or admin, and %s has the role %s", client.Name, client.Role), hint)
 }
 
 func (f *fetchFlags) inStores(c *cobra.Command) (backupfetch.Offers, error) {

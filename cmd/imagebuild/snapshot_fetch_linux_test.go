@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -25,7 +26,9 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
 		return "test", []snapshot.Sink{snapshot.File{Directory: storedArchives}}, nil
 	}}.Handlers()
-	handlers[operator.Status] = status
+	handlers[operator.Status] = func(context.Context, *worker.Call) (any, error) {
+		return operator.NodeStatus{Image: operator.Image{FeatureLevel: feature.Current}}, nil
+	}
 	site := operatortest.NewSite(t)
 	current := site.Start("current", handlers)
 	site.Start("earlier", worker.Handlers{operator.Status: status})
@@ -34,7 +37,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 		return cli(append([]string{"snapshot", "fetch", directory, "--context-file", site.ContextFile(site.Issue(role))}, flags...)...)
 	}
 
-	if code, _, stderr := fetch(operator.Operator); code != exitFailure || !strings.Contains(stderr, "requires the role fetcher") {
+	if code, _, stderr := fetch(operator.Operator); code != exitFailure || strings.Count(stderr, "requires the role fetcher") != 1 {
 		t.Errorf("an operator: exit status %d, %s", code, stderr)
 	}
 	code, out, stderr := fetch(operator.Fetcher)
@@ -51,13 +54,9 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 
 func TestSnapshotFetchTellsAFetcherThatTheNodeIsTooOld(t *testing.T) {
 	site := operatortest.NewSite(t)
-	site.Start("earlier", worker.Handlers{
-		operator.Status: func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil },
-		operator.Archives: func(_ context.Context, call *worker.Call) (any, error) {
-			return nil, operator.Operation{Name: operator.Archives, Role: operator.Admin}.Permit(call.Client)
-		},
-	})
-	code, _, stderr := cli("snapshot", "fetch", t.TempDir(), "--context-file", site.ContextFile(site.Issue(operator.Fetcher)))
+	site.Start("earlier", worker.Handlers{operator.Status: func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil }})
+	asSuchANodeSeesAFetcher := site.Issue(operator.Reader)
+	code, _, stderr := cli("snapshot", "fetch", t.TempDir(), "--context-file", site.ContextFile(asSuchANodeSeesAFetcher))
 	if code != exitFailure || !strings.Contains(stderr, "roll out a current image") || strings.Contains(stderr, "with the role admin") {
 		t.Errorf("exit status %d, %s", code, stderr)
 	}

@@ -26,11 +26,6 @@ func (e *Error) Is(target error) bool {
 	return ok && e.Code == known.Code && subject(e.Message) == known.Message
 }
 
-// RequiresAdmin reports whether a node has refused an operation that it allows only to admins.
-func (e *Error) RequiresAdmin() bool {
-	return e.Code == Forbidden && strings.Contains(e.Message, " requires the role admin, and the certificate of ")
-}
-
 // AgentPart is the part of a [NodeStatus] that comes from the agent, including the key shares.
 const AgentPart = "agent"
 

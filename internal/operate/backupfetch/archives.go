@@ -98,10 +98,6 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 
 // explain recognizes an earlier image, and a host that has today's hostcheck but was hardened by an earlier release.
 func explain(err error) error {
-	if operator.ErrorOf(err).RequiresAdmin() {
-		return hints.With(errors.New("the node runs a release before 0.6.0, which hands out archives only to admins"),
-			"have an admin roll out a current image, which knows the role fetcher")
-	}
 	if code := operator.ErrorOf(err).Code; code != operator.Unknown && code != operator.Unavailable {
 		return err
 	}
