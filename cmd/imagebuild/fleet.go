@@ -63,8 +63,10 @@ The exit status is 0 whatever the state of the nodes is.`,
 			if skipped := found.NotReports(); skipped != "" {
 				c.PrintErrln("imagebuild: " + skipped)
 			}
-			if found.Audit != nil && len(found.Audit.Gaps) > 0 {
-				c.PrintErrln("warning: the report is incomplete. " + page.Printable(strings.Join(found.Audit.Gaps, " ")))
+			if found.Audit != nil {
+				for _, notice := range found.Audit.Notices() {
+					c.PrintErrln("warning: " + page.Printable(notice))
+				}
 			}
 			if f.cluster != "" {
 				found.Filter(f.cluster)

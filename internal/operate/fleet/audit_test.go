@@ -135,3 +135,15 @@ func TestPageOfSavedReportsShowsWhatTheVerdictHides(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticesNameTheFailedItems(t *testing.T) {
+	answers := healthyAnswers()
+	if notices := audited(answers).Audit.Notices(); notices != nil {
+		t.Errorf("a healthy cluster gets %q", notices)
+	}
+	answers[0].report.Controls[0].Outcome = control.Fail
+	notices := audited(answers[:2]).Audit.Notices()
+	if len(notices) != 2 || !strings.Contains(notices[0], "incomplete") || !strings.Contains(notices[1], "1 item has failed: B4 (") {
+		t.Errorf("got %q", notices)
+	}
+}

@@ -26,6 +26,22 @@ func (a *Audit) Failures() []report.Item {
 	return slices.DeleteFunc(slices.Clone(a.Items), func(i report.Item) bool { return i.Result != report.Failed })
 }
 
+// Notices are what the person who writes the report should know without opening it.
+func (a *Audit) Notices() []string {
+	var notices []string
+	if len(a.Gaps) > 0 {
+		notices = append(notices, "the report is incomplete. "+strings.Join(a.Gaps, " "))
+	}
+	var failed []string
+	for _, item := range a.Failures() {
+		failed = append(failed, fmt.Sprintf("%s (%s)", item.ID, item.Title))
+	}
+	if len(failed) > 0 {
+		notices = append(notices, fmt.Sprintf("%s failed: %s.", page.Plural(len(failed), "item has", "items have"), strings.Join(failed, ", ")))
+	}
+	return notices
+}
+
 // Tone is the class that colours the headline of an audit.
 func (f *Fleet) Tone() string {
 	anyNode := func(verdict string) bool {
