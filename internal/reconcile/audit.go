@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -28,10 +30,11 @@ func auditWarnings(record clusterdir.Record, v clusterdir.View, machines []platf
 	if record.ClusterID == "" {
 		return nil
 	}
+	isAllSaved := record.Teardown.Stopped && !v.Serves()
 	var all []removal.Machine
 	for _, m := range machines {
 		d := doomed(v, m)
-		hasNothingLeft := d.Status == nil && (!m.MayHaveData || record.Teardown.Stopped)
+		hasNothingLeft := d.Status == nil && (!m.MayHaveData || isAllSaved)
 		if !hasNothingLeft {
 			all = append(all, d)
 		}
@@ -81,7 +84,7 @@ func closeAuditLogs(ctx context.Context, r *clusterdir.Run, audit *removal.Audit
 	for _, m := range machines {
 		if err := audit.Close(ctx, doomed(v, m)); err != nil {
 			return hints.With(fmt.Errorf("%s is not destroyed, because %w", m.Name, err),
-				"to keep the cluster instead, start its servers with "+r.Dir.Command("node restart", "--all"))
+				"to keep the cluster instead, run "+r.Dir.Command("up"))
 		}
 	}
 	hasStopped := func(m platform.Machine) bool { return doomed(v, m).HasAuditLog() }
@@ -89,6 +92,41 @@ func closeAuditLogs(ctx context.Context, r *clusterdir.Run, audit *removal.Audit
 		return nil
 	}
 	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Teardown.Stopped = true })
+}
+
+// planServerStart undoes [closeAuditLogs] after a teardown that was refused or given up.
+func (p *machinePlanner) planServerStart() {
+	if !p.record.Teardown.IsUnfinished() || p.isRestore() {
+		return
+	}
+	stopped := p.view.Select(func(n clusterdir.Node) bool {
+		stays := p.view.Describes(n) && !p.view.IsLeftOut(n) && !slices.Contains(p.Options.Replace, n.Name)
+		return stays && n.Is(operator.ServerDown) && !n.IsLocked()
+	})
+	if len(stopped) == 0 {
+		return
+	}
+	step := clusterdir.Step{Title: "Start the servers that the teardown has stopped on " + clusterdir.List(stopped) + ".",
+		Do: func(ctx context.Context) error { return startServers(ctx, p.Run, stopped) }}
+	p.plan.PowerOn = append(p.plan.PowerOn, actions(kindPowerOn, step)...)
+}
+
+// startServers only warns of a server that fails, because the others may be a quorum, and a later step may be its repair.
+func startServers(ctx context.Context, r *clusterdir.Run, nodes []clusterdir.Node) error {
+	if err := r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Teardown.Stopped = false }); err != nil {
+		return err
+	}
+	var starting sync.WaitGroup
+	for _, n := range nodes {
+		starting.Go(func() {
+			err := removal.Machine{Node: n.Node, Status: n.Status}.StartServer(ctx)
+			if err != nil && ctx.Err() == nil {
+				r.Say(fmt.Sprintf("warning: the server of %s has not started: %s", n.Name, inOneLine(err)))
+			}
+		})
+	}
+	starting.Wait()
+	return ctx.Err()
 }
 
 // keepAuditOfBucket empties a cloud's bucket of the audit log, which only a person deletes, before that bucket is deleted.

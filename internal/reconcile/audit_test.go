@@ -92,3 +92,48 @@ func TestPlanWarnsOfAnUnreachableSuccessorOfASavedMachine(t *testing.T) {
 		t.Errorf("got %q", warnings)
 	}
 }
+
+func TestUpStartsTheServersThatATeardownHasStopped(t *testing.T) {
+	site := operatortest.NewSite(t)
+	n := audittest.Start(t, site, "prod-1")
+	client := site.Client(n.Node, operator.Admin)
+	u := newUp(t, "alice")
+	m := platform.Machine{Name: "prod-1", Address: clusterdir.Node{Node: client}.Host()}
+	view := func() clusterdir.View {
+		return clusterdir.View{Nodes: []clusterdir.Node{{Node: client, Name: m.Name, Status: n.Status()}}, Location: clusterdir.Location{Nodes: []string{m.Address}}}
+	}
+	starts := func(record clusterdir.Record, o clusterdir.Options) []Action {
+		u.Options = o
+		p := &machinePlanner{Run: u.Run, view: view(), record: record}
+		p.planServerStart()
+		return p.plan.PowerOn
+	}
+	must.NoError(t, closeAuditLogs(t.Context(), u.Run, backups.AuditSaver(u.Run), view(), []platform.Machine{m}))
+	record := must.Get(u.Dir.Record())
+
+	if len(starts(clusterdir.Record{}, clusterdir.Options{})) > 0 {
+		t.Error("up starts a server that no teardown has stopped")
+	}
+	if len(starts(record, clusterdir.Options{Replace: []string{m.Name}}))+len(starts(record, clusterdir.Options{Restore: "backups"})) > 0 {
+		t.Error("up starts a server whose machine it is to destroy")
+	}
+	for _, a := range starts(record, clusterdir.Options{}) {
+		must.NoError(t, a.Do(t.Context()))
+	}
+	if state := n.Status().Server.State; state != operator.ServerStandby || len(starts(record, clusterdir.Options{})) > 0 {
+		t.Errorf("the server is %s, or would be started again", state)
+	}
+	if must.Get(u.Dir.Record()).Teardown.Stopped {
+		t.Error("the next teardown would take the last backup for current")
+	}
+}
+
+func TestPlanWarnsOfAnUnreachableNodeOfAClusterThatServesAgain(t *testing.T) {
+	record := clusterdir.Record{ClusterID: "id", Teardown: clusterdir.Teardown{Stopped: true}}
+	for state, want := range map[string]int{operator.ServerDown: 0, operator.ServerActive: 1} {
+		warnings := auditWarnings(record, viewOf(state, silent), []platform.Machine{{Name: "b", Address: "b", MayHaveData: true}})
+		if len(warnings) != want {
+			t.Errorf("beside a server that is %s: %q", state, warnings)
+		}
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
@@ -93,6 +92,7 @@ func (p *machinePlanner) decide() {
 	if len(p.toPowerOn) > 0 {
 		p.plan.PowerOn = append(p.plan.PowerOn, actions(kindPowerOn, p.listing.Driver.PowerOn(p.toPowerOn)...)...)
 	}
+	p.planServerStart()
 	p.plan.Add = append(p.plan.Add, p.create(p.toAdd)...)
 	if refusal != nil {
 		p.refuse(refusal)
@@ -101,9 +101,6 @@ func (p *machinePlanner) decide() {
 		p.attachGroupCheck()
 	}
 	if p.record.Teardown.IsUnfinished() {
-		if slices.ContainsFunc(p.view.Nodes, func(n clusterdir.Node) bool { return n.Is(operator.ServerDown) }) {
-			p.warn("A teardown stops the servers first. To keep the cluster, start them with " + p.Dir.Command("node restart", "--all"))
-		}
 		p.warn(p.record.Teardown.Author + " has begun to destroy the cluster. To finish that instead, run " + p.Dir.Command("destroy"))
 	}
 	if len(p.plan.PowerOn) > 0 || p.plan.startsMachines() {

@@ -36,6 +36,12 @@ func (m Machine) HasAuditLog() bool {
 	return m.Status.Audit.Sealing || !m.Status.Audit.OnlyHereSince.IsZero()
 }
 
+// StartServer undoes the stop of [Audit.Close] for a machine that stays after all.
+func (m Machine) StartServer(ctx context.Context) error {
+	_, err := nodeclient.Call[messages.Outcome](ctx, m.Node, operator.Restart, messages.StopParameters{}, nodeclient.Options{Expect: m.Status.Node})
+	return err
+}
+
 // AuditRecord remembers how the audit logs of machines have ended.
 type AuditRecord interface {
 	// Saved gets the last pieces of a machine, and the name of a place that has them.

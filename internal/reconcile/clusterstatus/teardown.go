@@ -16,7 +16,7 @@ func (c *collector) checkTeardown() {
 	case c.Teardown.Finished && !slices.ContainsFunc(c.view.Nodes, clusterdir.Node.Answers):
 		c.State = Destroyed
 	case c.Teardown.IsUnfinished():
-		c.ask(fmt.Sprintf("%s has begun to destroy the cluster. An admin should finish that, unless the cluster is to be repaired.", c.Teardown.Author),
+		c.ask(fmt.Sprintf("%s has begun to destroy the cluster. An admin should finish that, or keep the cluster with up.", c.Teardown.Author),
 			c.run.Dir.Command("destroy"))
 	}
 }

@@ -63,6 +63,7 @@ func Start(t testing.TB, site *operatortest.Site, name string) *Node {
 	}.Handlers()
 	handlers[operator.Status] = func(context.Context, *worker.Call) (any, error) { return n.Status(), nil }
 	handlers[operator.Stop] = n.stop
+	handlers[operator.Restart] = n.restart
 	for name, handler := range maps.Clone(handlers) {
 		handlers[name] = func(ctx context.Context, call *worker.Call) (any, error) {
 			n.mu.Lock()
@@ -181,6 +182,13 @@ func (n *Node) stop(context.Context, *worker.Call) (any, error) {
 	defer n.mu.Unlock()
 	n.unsealed = n.unsealed || !n.stopped
 	n.stopped = true
+	return messages.Outcome{}, nil
+}
+
+func (n *Node) restart(context.Context, *worker.Call) (any, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stopped = false
 	return messages.Outcome{}, nil
 }
 

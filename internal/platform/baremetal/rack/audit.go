@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
@@ -77,6 +75,5 @@ func (m *machine) resumeServer(ctx context.Context, e Erasure) error {
 		return err
 	}
 	m.say("starting its server again")
-	_, err = nodeclient.Call[messages.Outcome](ctx, d.Node, operator.Restart, messages.StopParameters{}, nodeclient.Options{Expect: now.Node})
-	return err
+	return d.StartServer(ctx)
 }

@@ -200,10 +200,11 @@ func (r *memberRemoval) canStop(state quorum.State) error {
 
 // stop saves the machine's audit log, and switches it off. leaving is nil unless it is a member.
 func (m *machine) stop(ctx context.Context, e Erasure, leaving *memberRemoval) error {
-	if leaving != nil && !m.off() && !leaving.beforeStop {
+	isRunningMember := leaving != nil && !m.off()
+	if isRunningMember && !leaving.beforeStop {
 		return m.stopMember(ctx, e, leaving)
 	}
-	if leaving != nil && !m.off() {
+	if isRunningMember {
 		if err := leaving.remove(ctx); err != nil {
 			return err
 		}
