@@ -37,7 +37,11 @@ func (r *Report) describeAudit() string {
 	if len(a.Damaged) > 0 {
 		parts = append(parts, page.Plural(len(a.Damaged), "DAMAGED PIECE", "DAMAGED PIECES"))
 	}
-	parts = append(parts, "goes to "+a.Place)
+	if r.State == Destroyed {
+		parts = append(parts, "is kept in "+a.Place)
+	} else {
+		parts = append(parts, "goes to "+a.Place)
+	}
 	if !a.OnlyOnNodesSince.IsZero() {
 		parts = append(parts, "the oldest entry that has yet to leave its node is from "+r.age(a.OnlyOnNodesSince))
 	} else if a.Checked && len(parts) == 1 {
