@@ -44,6 +44,7 @@ type Run struct {
 	StoreTimeouts sync.Map
 
 	observations observations
+	said         sync.Map
 }
 
 // Options are what the command line asks for beyond the directory.
@@ -69,6 +70,13 @@ type Options struct {
 
 // RisksBackup reports whether the admin goes on without a new backup, or has chosen the archive that counts.
 func (o Options) RisksBackup() bool { return o.NoBackup || o.Restore != "" }
+
+// SayOnce is Say for a sentence that several steps or polls may come upon.
+func (r *Run) SayOnce(sentence string) {
+	if _, repeated := r.said.LoadOrStore(sentence, true); !repeated {
+		r.Say(sentence)
+	}
+}
 
 // IsAdmin reports whether the person of the run is an admin.
 func (r *Run) IsAdmin() bool {

@@ -47,7 +47,7 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 	}
 	step, err := keys.Recover(u.Run, escrow)
 	if err != nil && v.Serves() { // A certificate on one node must not stop the admins whom the others admit.
-		u.unsealer.sayOnce("warning: " + err.Error())
+		u.SayOnce("warning: " + err.Error())
 		return v, nil
 	}
 	if err != nil {
@@ -195,7 +195,7 @@ func (u *up) agentPolicySteps(ctx context.Context, v clusterdir.View) []clusterd
 	}
 	steps, err := lockout.UpdateAgentPolicy(ctx, u.Run, v)
 	if err != nil {
-		u.unsealer.sayOnce("warning: cannot tell whether the agents' policy is current: " + err.Error())
+		u.SayOnce("warning: cannot tell whether the agents' policy is current: " + err.Error())
 	}
 	return steps
 }
@@ -210,7 +210,7 @@ func (u *up) provisionerSteps(ctx context.Context, v clusterdir.View) []clusterd
 	}
 	steps, err := lockout.UpdateProvisioners(ctx, u.Run, v)
 	if err != nil {
-		u.unsealer.sayOnce("warning: cannot tell which provisioners can log in: " + err.Error())
+		u.SayOnce("warning: cannot tell which provisioners can log in: " + err.Error())
 	}
 	return steps
 }

@@ -124,7 +124,7 @@ func (u *up) retryWhileBusy(ctx context.Context, attempt func() error) error {
 		if !hasCode(err, operator.Busy) {
 			return err
 		}
-		u.unsealer.sayOnce("waiting: " + operator.ErrorOf(err).Message)
+		u.SayOnce("waiting: " + operator.ErrorOf(err).Message)
 	}
 	return cmp.Or(ctx.Err(), err)
 }

@@ -66,7 +66,7 @@ func (b *backgroundUnsealer) syncShares(ctx context.Context) error {
 // use prepares the holder and the keeper for a view. The caller holds the lock.
 func (b *backgroundUnsealer) use(ctx context.Context, v clusterdir.View) {
 	if b.holder == nil {
-		b.holder = holder.New(v.Session, b.run.Access.Identity(), b.sayOnce)
+		b.holder = holder.New(v.Session, b.run.Access.Identity(), b.run.SayOnce)
 		b.keeper = shares.NewKeeper(b.run, b.holder)
 	}
 	b.holder.Session = v.Session

@@ -51,7 +51,7 @@ func (u *up) dueSignatures(ctx context.Context, v clusterdir.View) ([]string, er
 	_, plan, err := u.planSignatures(ctx, v)
 	if u.lease != nil {
 		for _, failure := range plan.Failures {
-			u.unsealer.sayOnce("warning: " + failure.Error())
+			u.SayOnce("warning: " + failure.Error())
 		}
 	}
 	if len(plan.Steps) == 0 {

@@ -19,8 +19,7 @@ const pace = time.Second
 
 // backgroundUnsealer acts as the key holder that the person of a run may be. It is safe for concurrent use.
 type backgroundUnsealer struct {
-	run  *clusterdir.Run
-	said sync.Map
+	run *clusterdir.Run
 
 	turn         chan struct{}   // is full while a caller uses the next fields, which may include waiting for nodes
 	view         clusterdir.View // the latest one
@@ -44,12 +43,6 @@ func (b *backgroundUnsealer) unlock() { <-b.turn }
 func (b *backgroundUnsealer) close() {
 	if b.holder != nil {
 		b.holder.Close()
-	}
-}
-
-func (b *backgroundUnsealer) sayOnce(sentence string) {
-	if _, repeated := b.said.LoadOrStore(sentence, true); !repeated {
-		b.run.Say(sentence)
 	}
 }
 
@@ -180,7 +173,7 @@ func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Nod
 		return
 	}
 	if err := b.keeper.Sync(ctx); err != nil && ctx.Err() == nil {
-		b.sayOnce("cannot store the encrypted shares yet: " + err.Error())
+		b.run.SayOnce("cannot store the encrypted shares yet: " + err.Error())
 	}
 	kept, err := holder.Outstanding(ctx, clusterdir.Clients(keepers))
 	var saved []holder.PendingShare
@@ -189,11 +182,11 @@ func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Nod
 	}
 	for _, k := range saved {
 		if k.Kind != keyshares.WrappingToken { // A directory has keys/provisioners, so nobody needs that token.
-			b.sayOnce(fmt.Sprintf("Saved %s in %s.", k, b.holder.Folder))
+			b.run.SayOnce(fmt.Sprintf("Saved %s in %s.", k, b.holder.Folder))
 		}
 	}
 	if err != nil {
-		b.sayOnce("cannot fetch your share yet: " + err.Error())
+		b.run.SayOnce("cannot fetch your share yet: " + err.Error())
 		return
 	}
 	for _, n := range keepers {

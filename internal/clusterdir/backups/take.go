@@ -137,7 +137,7 @@ func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error
 	}
 	warn(r, backupfetch.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
 	if settings := v.Select(clusterdir.Node.IsActive)[0].Status.Backups; settings != nil && !settings.InStore {
-		r.Say("Later backups lie only on the nodes until you fetch them, so run this daily: " + r.Dir.Command("snapshot fetch"))
+		r.SayOnce("Later backups lie only on the nodes until you fetch them, so run this daily: " + r.Dir.Command("snapshot fetch"))
 	}
 	return nil
 }

@@ -3,10 +3,16 @@ package backups
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 
+	"filippo.io/age"
+
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -38,5 +44,24 @@ func TestOnlyAMissingBlockExcusesABackup(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 		})
+	}
+}
+
+func TestDailyFetchIsAdvisedOncePerRun(t *testing.T) {
+	sink := snapshot.File{Directory: t.TempDir()}
+	taken := snapshottest.Backup{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Write(t, sink.Directory)
+	operators := operatortest.NewSite(t)
+	archivist := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()},
+		Open: func() (string, []snapshot.Sink, error) { return taken.ClusterName, []snapshot.Sink{sink}, nil }}
+	status := &operator.NodeStatus{Server: operator.ServerStatus{State: operator.ServerActive}, Backups: &operator.BackupStatus{}}
+	n := clusterdir.Node{Node: operators.Client(operators.Start("one", archivist.Handlers()), operator.Admin), Status: status}
+	var said strings.Builder
+	r := &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Provider: unrendered{}, Say: func(s string) { said.WriteString(s + "\n") }}
+	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.ClusterID = taken.ClusterID }))
+	for range 2 { // before and after a replacement
+		must.NoError(t, copyNewest(t.Context(), r, clusterdir.View{Nodes: []clusterdir.Node{n}}))
+	}
+	if strings.Count(said.String(), "run this daily") != 1 {
+		t.Errorf("got:\n%s", &said)
 	}
 }
