@@ -21,7 +21,7 @@ controls:
     stage: boot
     guide: [B8]
     rationale: >
-      imagebuild node recover --generate-root lets the key holders make a root token when all logins are lost. While
+      imagebuild node recover generate-root lets the key holders make a root token when all logins are lost. While
       that lasts, every client can start and cancel an attempt, and the other controls ignore this one setting.
     fix: run imagebuild node restart --all as soon as the logins work again
     resources:

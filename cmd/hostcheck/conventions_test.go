@@ -23,7 +23,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"outbound", "raft-data", "return", "run", "secrets-key", "seed", "seed-move", "slot", "slot accept", "slot give-up", "slot start",
 		"operator-remember", "self-unseal", "set-time",
 	}
-	commandtest.Conventions(t, root(), "../..", append(changeNothing, onlyForUnits...))
+	commandtest.Conventions(t, root(), append(changeNothing, onlyForUnits...))
 }
 
 func mayAsk(t *testing.T, line string) bool {

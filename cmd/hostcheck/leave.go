@@ -59,7 +59,7 @@ cluster can lose it right away. This does not apply to a node that watches the n
 	}
 	cmd.Flags().BoolVar(&retire, "retire", false, "remove this node from its cluster for good")
 	commandline.Timeout(cmd, &timeout, 5*time.Minute,
-		"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait", "wait")
+		"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait")
 	cmd.Flags().BoolVar(&risk, "risk-quorum", false, "with --retire: remove this node even if the cluster may lose its quorum and go down")
 	cmd.Flags().BoolVar(&atShutdown, "at-shutdown", false, "wait for the signal of a shutdown first (hostcheck-leave.service)")
 	_ = cmd.Flags().MarkHidden("at-shutdown") // The flag exists.

@@ -89,7 +89,7 @@ func TestPackages(t *testing.T) {
 	}
 
 	tree := filepath.Join(t.TempDir(), "baseline.json")
-	if err := os.WriteFile(tree, []byte(output(t, nil, "bin/imagebuild", "controls", "--json", "--layout", "installed", "--distribution", "debian/bookworm")), 0o644); err != nil {
+	if err := os.WriteFile(tree, []byte(output(t, nil, "bin/imagebuild", "controls", "--format", "json", "--layout", "installed", "--distribution", "debian/bookworm")), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	says := output(t, nil, "mmdebstrap", "--quiet", "--variant=essential", "--format=null",

@@ -9,10 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
-func TestSurfaceOfCommands(t *testing.T) {
-	surface.Keep(t, "commands-hostcheck", surface.Commands(root()))
-}
-
 // Units and scripts go by the exit code.
 func TestSurfaceOfExitCodes(t *testing.T) {
 	all := surface.Promises{

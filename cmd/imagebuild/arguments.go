@@ -40,8 +40,8 @@ func checkFlags(c *cobra.Command, check cobra.PositionalArgs) {
 	}
 }
 
-// imageArgument stores the image that the arguments name in the variable of the flag --image, which is the older
-// spelling. Without an argument the variable keeps its value.
+// imageArgument stores the image that the arguments name in the variable of the flag --image. Without an
+// argument the variable keeps its value.
 func imageArgument(c *cobra.Command, args []string, image *string) error {
 	switch {
 	case len(args) == 0:
@@ -69,12 +69,9 @@ func optionalImage(image *string) cobra.PositionalArgs {
 
 // formatFlag registers --format, and returns the variable that contains the chosen format when the command runs. An
 // unknown format is a usage error before the command does any work.
-func formatFlag(c *cobra.Command, known []string, aliases ...string) *string {
+func formatFlag(c *cobra.Command, known []string) *string {
 	var flag commandline.Format
 	flag.Register(c, known...)
-	for _, alias := range aliases {
-		flag.Alias(alias)
-	}
 	format := new(string)
 	checkFlags(c, func(*cobra.Command, []string) (err error) {
 		*format, err = flag.Get()

@@ -40,7 +40,7 @@ func TestMistypedReadingCommandLeadsToNoChange(t *testing.T) {
 
 func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, newRootCommand()) }
 
-func TestHelpShowsThePreferredSpellings(t *testing.T) {
+func TestHelpShowsTheDefaultLayoutAndTheDirectory(t *testing.T) {
 	for command, want := range map[string]string{"controls": `(default "immutable")`, "rollout": "imagebuild rollout [DIR] IMAGE"} {
 		if _, out, _ := cli(command, "--help"); !strings.Contains(out, want) {
 			t.Errorf("%s --help lacks %s:\n%s", command, want, out)
@@ -57,22 +57,6 @@ func TestEveryCommandWithAResultTakesFormat(t *testing.T) {
 		if code != exitUsage || !strings.Contains(stderr, `"yaml"`) || !strings.Contains(stderr, "json") {
 			t.Errorf("%s: exit status %d, %q, want the known formats", args, code, stderr)
 		}
-	}
-}
-
-func TestOldAndNewSpellingsGiveTheSameOutput(t *testing.T) {
-	for old, now := range map[string]string{
-		"controls --json":                 "controls --format json",
-		"controls --json --format json":   "controls --format json",
-		"controls --json --layout sealed": "controls --json --layout immutable",
-	} {
-		_, want, _ := cli(strings.Fields(old)...)
-		if code, out, stderr := cli(strings.Fields(now)...); code != exitOK || out != want || !json.Valid([]byte(out)) {
-			t.Errorf("%s: exit status %d, %s; want the output of %s", now, code, stderr, old)
-		}
-	}
-	if code, _, stderr := cli("controls", "--json", "--format", "text"); code != exitUsage {
-		t.Errorf("two formats: exit status %d, %s", code, stderr)
 	}
 }
 
@@ -115,7 +99,7 @@ func TestReportOfAnImage(t *testing.T) {
 func TestRolloutPlanAsJSON(t *testing.T) {
 	port := liveNode(t)
 	code, out, stderr := cli("rollout", imageOf(t, strings.Repeat("b", 64)), "--api-port", port, "--agent-port", port,
-		"--all", "--format", "json")
+		"--replace-all", "--format", "json")
 	var plan rollout.Plan
 	if err := json.Unmarshal([]byte(out), &plan); err != nil || code != exitOK || len(plan.Nodes) != 1 {
 		t.Fatalf("exit status %d, %v: %s%s", code, err, out, stderr)

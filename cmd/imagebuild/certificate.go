@@ -24,7 +24,7 @@ its first certificate from that CA, and then renews it in the cluster. See "imag
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(newCreateRootCommand(), newCreateOperatorCACommand(), newCertificateSignCommand(), newCertificateRenewCommand(),
-		newIssueCommand(&issueFlags{}), newCertificateRequestCommand())
+		newIssueCommand(), newCertificateRequestCommand())
 	return c
 }
 

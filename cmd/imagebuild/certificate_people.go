@@ -25,10 +25,10 @@ type issueFlags struct {
 	name, role, lifetime, from, request, output string
 	logins                                      []string
 	force                                       bool
-	neverRenews                                 bool // as "node ca issue" was released
 }
 
-func newIssueCommand(f *issueFlags) *cobra.Command {
+func newIssueCommand() *cobra.Command {
+	var f issueFlags
 	c := &cobra.Command{
 		Use:   "issue DIR --output FILE",
 		Short: "Issue or renew the certificate of a person",
@@ -58,7 +58,7 @@ To revoke an operator's certificate, add the serial number that issue prints to 
 	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, fetcher, holder, operator or admin")
 	commandline.Complete(c, "role", "reader", "fetcher", "holder", "operator", "admin")
 	c.Flags().StringArrayVar(&f.logins, "login", nil, "a DNS `NAME` that a login of the server accepts; repeatable")
-	c.Flags().StringVar(&f.lifetime, "lifetime", f.lifetime, "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
+	c.Flags().StringVar(&f.lifetime, "lifetime", "", "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
 	c.Flags().StringVar(&f.request, "request", "", "certify the key of the signing request in `FILE`")
 	c.Flags().StringVarP(&f.output, "output", "o", "", "write or renew `FILE`")
 	c.Flags().StringVar(&f.from, "from", "", "begin the lifetime at this `TIME` in RFC 3339, for a node whose clock is wrong")
@@ -71,7 +71,7 @@ To revoke an operator's certificate, add the serial number that issue prints to 
 }
 
 // mayRenew reports whether an existing output is renewed.
-func (f *issueFlags) mayRenew() bool { return !f.neverRenews && !f.force && f.from == "" }
+func (f *issueFlags) mayRenew() bool { return !f.force && f.from == "" }
 
 func (f *issueFlags) order() (o pki.Order, err error) {
 	o.Path = f.output

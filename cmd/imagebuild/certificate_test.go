@@ -27,7 +27,7 @@ func withCAs(t *testing.T) (succeeds func(line, want string)) {
 	}
 	for _, dir := range []string{"ca", "other"} {
 		succeeds("certificate create-ca --nodes vault.test --nodes 127.0.0.1 "+dir, "Created")
-		succeeds("node ca create "+dir, "Created")
+		succeeds("certificate create-operator-ca "+dir, "Created")
 	}
 	return succeeds
 }
@@ -59,7 +59,7 @@ func TestRenewalKeepsNameRoleAndLifetime(t *testing.T) {
 	succeeds := withCAs(t)
 	succeeds("certificate request --key bob.key -o bob.csr", "Wrote")
 	for _, c := range []struct{ command, file, key, holder string }{
-		{"node ca issue ca --name alice --role admin", "a.pem", "a.pem", `"alice" with the role admin`},
+		{"certificate issue ca --name alice --role admin", "a.pem", "a.pem", `"alice" with the role admin`},
 		{"certificate issue ca --login a.admins.test --login a.glass.test", "l.pem", "l.pem", "a.admins.test, a.glass.test"},
 		{"certificate issue ca --name bob --role holder --request bob.csr", "bob.crt", "bob.key", `"bob" with the role holder`},
 	} {
@@ -76,15 +76,14 @@ func TestRenewalKeepsNameRoleAndLifetime(t *testing.T) {
 	}
 }
 
-func TestBothSpellingsIssueForAnotherTime(t *testing.T) {
+func TestIssueForAnotherTime(t *testing.T) {
 	succeeds := withCAs(t)
 	succeeds("certificate create-operator-ca ca", "Kept")
-	for _, command := range []string{"node ca issue --replace", "certificate issue --force"} {
-		succeeds(command+" ca --name alice --role admin --from 2001-01-01T00:00:00Z -o a.pem", "valid until 2001-01-31T00:00:00Z")
-	}
-	code, _, stderr := cli(strings.Fields("node ca issue ca --name alice --role admin -o a.pem")...)
-	if code != exitFailure || !strings.Contains(stderr, "exists already") {
-		t.Errorf("the old spelling must not renew a file: exit status %d, %q", code, stderr)
+	const issue = "certificate issue ca --name alice --role admin --from 2001-01-01T00:00:00Z -o a.pem"
+	succeeds(issue, "valid until 2001-01-31T00:00:00Z")
+	succeeds(issue+" --force", "valid until 2001-01-31T00:00:00Z")
+	if code, _, stderr := cli(strings.Fields(issue)...); code != exitFailure || !strings.Contains(stderr, "exists already") {
+		t.Errorf("--from must not renew a file: exit status %d, %q", code, stderr)
 	}
 }
 

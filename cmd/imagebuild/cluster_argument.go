@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -38,7 +37,7 @@ type clusterUse struct {
 	fallback func(args []string) fallback
 	// claims reports whether the first argument is the command's own, even if a cluster's directory has that name. It may be nil.
 	claims func(args []string) bool
-	// onlyDirectory is set for a command that was released with DIR as its only argument.
+	// onlyDirectory is set for a command whose only argument is DIR.
 	onlyDirectory bool
 }
 
@@ -61,7 +60,10 @@ const onClusterKey = "strongroom.on-cluster"
 // RunE get the remaining arguments, and reach the cluster through [clusterOf].
 func onCluster(c *cobra.Command, use clusterUse) *cobra.Command {
 	use.onlyDirectory = use.arguments == "" && strings.Contains(c.Use, "DIR")
-	commandline.PreferUse(c, strings.TrimSpace(c.Name()+" [DIR] "+use.arguments))
+	c.Use = strings.TrimSpace(c.Name() + " [DIR] " + use.arguments)
+	if c.Annotations == nil {
+		c.Annotations = map[string]string{}
+	}
 	c.Annotations[onClusterKey] = "true"
 	if c.Flags().Lookup("identity") == nil {
 		identityFlag(c, new(string))

@@ -59,8 +59,7 @@ func TestDryRunSendsNoChangingRequest(t *testing.T) {
 	contexts := must.Get(os.ReadFile(os.Getenv(nodeclient.FileVariable)))
 	for _, command := range []string{
 		"node restart", "node reboot", "node reload", "node reset --abandon", "node cancel-upgrade", "node forget-images",
-		"node recover generate-root", "node recover --generate-root", "node recover discard-copies", "snapshot take",
-		"node snapshot",
+		"node recover generate-root", "node recover discard-copies", "snapshot take",
 	} {
 		for _, format := range textOrJSON {
 			code, out, stderr := cli(append(strings.Fields(command), "-n", address, "--dry-run", "--yes", "--format", format)...)
@@ -109,8 +108,8 @@ func TestOnlyYesOnATerminalChangesANode(t *testing.T) {
 func TestEveryChangeAsksOnATerminalAndNeedsYesWithoutOne(t *testing.T) {
 	address, changes := watchedNode(t)
 	for _, line := range []string{
-		"node restart --all", "node reboot --all", "node reload --all", "node upgrade --all --forget", "node forget-images --all",
-		"node recover generate-root", "snapshot take", "node snapshot",
+		"node restart --all", "node reboot --all", "node reload --all", "node forget-images --all",
+		"node recover generate-root", "snapshot take",
 	} {
 		script := process(line)
 		script.Stdin = strings.NewReader("yes\n")
@@ -151,7 +150,7 @@ func TestRolesAreWrittenOnlyWhenConfirmed(t *testing.T) {
 	defer server.Close()
 	t.Setenv("VAULT_ADDR", server.URL)
 	t.Setenv("VAULT_TOKEN", "token")
-	for flags, acts := range map[string]bool{"--dry-run": false, "--apply --dry-run": false, "--apply": true, "--yes": true} {
+	for flags, acts := range map[string]bool{"--dry-run": false, "--yes --dry-run": false, "--yes": true} {
 		code, out, stderr := cli(strings.Fields("roles install --format json " + flags)...)
 		var result struct{ Applied bool }
 		err := json.Unmarshal([]byte(out), &result)

@@ -53,6 +53,6 @@ is the baseline digest that reports show. With --format markdown, it writes the 
 		},
 	}
 	flags.register(c)
-	format = formatFlag(c, []string{commandline.Text, commandline.JSON, "markdown"}, "markdown", commandline.JSON)
+	format = formatFlag(c, []string{commandline.Text, commandline.JSON, "markdown"})
 	return c
 }

@@ -10,7 +10,7 @@ import (
 
 // The machine-readable list is the baseline itself.
 func TestControlsJSONIsTheBaseline(t *testing.T) {
-	_, out, _ := cli("controls", "--json", "--set", "memory_lock=on")
+	_, out, _ := cli("controls", "--format", "json", "--set", "memory_lock=on")
 	b, digest, err := baseline.DecodeBytes([]byte(out))
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +21,5 @@ func TestControlsJSONIsTheBaseline(t *testing.T) {
 	if len(b.Guide.Items) != 36 || !json.Valid([]byte(out)) {
 		t.Errorf("%d items of the guide", len(b.Guide.Items))
 	}
-	if code, _, stderr := cli("controls", "--json", "--markdown"); code != exitUsage || !strings.Contains(stderr, "mutually exclusive") {
-		t.Errorf("both formats: %d, %s", code, stderr)
-	}
+
 }

@@ -10,14 +10,14 @@ import (
 
 func TestCommandsFollowTheConventions(t *testing.T) {
 	// These change no cluster and no machine. They may write files, and start temporary machines.
-	commandtest.Conventions(t, newRootCommand(), "../..", []string{
+	commandtest.Conventions(t, newRootCommand(), []string{
 		"commands", "init", "login", "status", "audit",
 		"adopt", "controls", "diff", "fleet", "inspect", "lock", "metal", "metal check", "netboot", "netboot serve",
 		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
 		"certificate", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",
 		"cloud", "cloud check", "cloud check aws", "cloud check azure", "cloud check google",
 		"lab", "lab env", "lab log", "lab rack", "lab serve", "lab status", "lab supervise", "lab up",
-		"node", "node ca", "node ca create", "node ca issue", "node check", "node logs", "node probe", "node seed",
+		"node", "node check", "node logs", "node probe", "node seed",
 		"node firmware", "node status", "node support", "node context", "node context add", "node context list", "node context remove",
 		"node context set", "node context trust", "node context use",
 		"rack", "rack check", "rack discover", "rack plan", "rack status", "roles", "roles list",
@@ -27,22 +27,6 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 }
 
 func TestCommandsAndFlagsInHints(t *testing.T) { commandtest.Hints(t, newRootCommand()) }
-
-func TestOldAndNewNamesMustAgree(t *testing.T) {
-	for line, want := range map[string]string{
-		"node restart --wait 1m --timeout 2m":                "--wait is the old name of --timeout",
-		"node restart --timeout 2m --wait 1m":                "--wait is the old name of --timeout",
-		"node restart --timeout 60s --wait 1m":               "name a node",
-		"node restart --wait soon":                           `invalid argument "soon" for "--wait"`,
-		"roles trust --apply --yes=false":                    "--apply is the old name of --yes",
-		"snapshot restore --overwrite a --replace-cluster b": `"a" and "b" differ`,
-		"node reload --file a --forget":                      "mutually exclusive",
-	} {
-		if code, _, stderr := cli(strings.Fields(line)...); code != exitUsage || !strings.Contains(stderr, want) {
-			t.Errorf("%s: exit status %d, %q, want %q", line, code, stderr, want)
-		}
-	}
-}
 
 func TestCompletionOffersContextsNodesAndDrills(t *testing.T) {
 	t.Setenv(nodeclient.ContextVariable, "")
@@ -60,8 +44,6 @@ contexts:
 		"node recover undo --context test --keep ":          "127.0.0.2:9811\n:",
 		"node context remove test --node ":                  "127.0.0.2:9811\n:",
 		"lab drill lost-q":                                  "lost-quorum\t",
-		"node reboot --wai":                                 ":",
-		"node snap":                                         ":",
 		"node status --context-file " + broken + " --node ": ":",
 	} {
 		code, out, stderr := cli(strings.Split("__complete "+line, " ")...)

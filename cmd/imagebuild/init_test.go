@@ -29,7 +29,7 @@ func TestInitRefusesAnEmptyIdentity(t *testing.T) {
 func TestIssuedKeyStaysOutOfTheEncryptedKeys(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must.NoError(t, os.WriteFile(keyfile.RecipientFile, nil, 0o644))
-	requireRefusal(t, newNodeCACommand(), "issue . --name alice --role admin --output backup.key.age --force", "in clear")
+	requireRefusal(t, newCertificateCommand(), "issue . --name alice --role admin --output backup.key.age --force", "in clear")
 }
 
 func TestInitNamesAStrayArgument(t *testing.T) {

@@ -13,10 +13,17 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
+func emptyLabDirectory(t *testing.T) clusterdir.Directory {
+	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
+	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
+	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
+	return dir
+}
+
 func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
-	dir := filepath.Dir(writeTemporary(t, "lab.hcl", ""))
+	dir := string(emptyLabDirectory(t))
 	for name, want := range map[string]string{
-		"unplug": "(?s)Cut the power.*The power is off.*imagebuild up",
+		"kill":   "(?s)Cut the power.*The power is off.*imagebuild up",
 		"remove": "(?s)Destroy all machines.*The machines are destroyed.*imagebuild up",
 	} {
 		command := process("lab " + name + " --yes " + dir)
@@ -27,9 +34,7 @@ func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
 }
 
 func TestLabCommandsChooseTheirLab(t *testing.T) {
-	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
-	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
-	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
+	dir := emptyLabDirectory(t)
 	t.Chdir(string(dir))
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv(drill.StateVariable, "")
@@ -46,14 +51,12 @@ func TestLabCommandsChooseTheirLab(t *testing.T) {
 	expect("kill . ", exitFailure, "the name of the node is empty")
 	expect("status . --state elsewhere", exitUsage, "--state does not apply")
 	expect("status --state elsewhere", exitFailure, "no lab is up")
-	expect("down", exitFailure, "no lab is up")
-	expect("down .", exitFailure, "pass --yes")
-	expect("down . --yes", exitOK, "The machines are destroyed")
+	expect("remove .", exitFailure, "pass --yes")
+	expect("remove . --yes", exitOK, "The machines are destroyed")
 
 	ofImage := must.Get(supervisor.DefaultDir())
 	must.NoError(t, os.MkdirAll(ofImage, 0o700))
 	must.NoError(t, os.WriteFile(filepath.Join(ofImage, "lab.lock"), nil, 0o600))
-	expect("down --dry-run", exitOK, "machines of the lab in "+ofImage)
 	expect("remove --dry-run", exitUsage, "there are two labs")
 	expect("status", exitFailure, "no lab is up in "+ofImage)
 	expect("status .", exitOK, "The lab is off")

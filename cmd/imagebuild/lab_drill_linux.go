@@ -65,7 +65,6 @@ work, and every acknowledged write is there. Otherwise it says what is missing, 
 	c.Flags().StringVar(&step, "do", "", "have the lab carry out a `STEP` that you would do on your platform")
 	c.Flags().BoolVar(&check, "finish", false, "check that the cluster is whole again, and end the drill")
 	format = formatFlag(c, textOrJSON)
-	commandline.Renamed(c, "check", "finish")
 	checkFlags(c, func(c *cobra.Command, args []string) error {
 		do := c.Flags().Changed("do")
 		lists := len(args) == 0 && !do && !check

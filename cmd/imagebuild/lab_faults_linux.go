@@ -34,7 +34,6 @@ refuses if the cluster cannot lose the node.`}
 )
 
 func newLabFaultCommands() []*cobra.Command {
-	unplug := labKill.command("unplug DIR [MACHINE]")
 	return []*cobra.Command{
 		onLab(labKill.command("kill NODE"), "[NODE]"),
 		onLab(labStart.command("start NODE"), "NODE"),
@@ -42,7 +41,6 @@ func newLabFaultCommands() []*cobra.Command {
 		onLab(labCut.command("cut NODE"), "NODE"),
 		onLab(labHeal.command("heal [NODE]"), "[NODE]"),
 		onLab(labReplace.command("replace NODE"), "NODE"),
-		commandline.OldCommand(onCluster(unplug, clusterUse{arguments: "[NODE]"}), "lab kill"),
 	}
 }
 

@@ -37,8 +37,7 @@ they name DIR. Otherwise you can leave DIR out inside the directory.`,
 		newLabEnvCommand(),
 		newLabLogCommand(),
 		newLabDrillCommand(),
-		onLab(refuseTwoLabs(newLabRemoveCommand("remove DIR")), ""),
-		newLabDownCommand(),
+		onLab(refuseTwoLabs(newLabRemoveCommand()), ""),
 		newLabRackCommand(),
 		newLabServeCommand(),
 		newLabSupervisorCommand(),
@@ -64,7 +63,7 @@ to reach the addresses.`,
 			return writeLabStatus(c, &status, *format)
 		}),
 	}
-	format = formatFlag(c, textOrJSON, commandline.JSON)
+	format = formatFlag(c, textOrJSON)
 	return onLab(c, "")
 }
 
@@ -117,9 +116,9 @@ prints the console once and does not follow it.`,
 	}, "NODE")
 }
 
-func newLabRemoveCommand(use string) *cobra.Command {
+func newLabRemoveCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   use,
+		Use:   "remove DIR",
 		Short: "Destroy the machines of the lab, and their data",
 		Long: `A directory keeps its keys, its image and the backups that were fetched. The next "imagebuild up DIR" starts a new
 cluster, or restores a backup. Nothing remains of "lab up", even if its background process has crashed.`,
@@ -128,12 +127,6 @@ cluster, or restores a backup. Nothing remains of "lab up", even if its backgrou
 		RunE:    inLab(func(_ *cobra.Command, l labTarget, _ string) error { return l.remove() }),
 	}
 	return commandline.Changes(c, commandline.Change{What: "the lab: destroys its machines and their data"})
-}
-
-// newLabDownCommand never chooses a directory that the command line does not name.
-func newLabDownCommand() *cobra.Command {
-	c := onCluster(newLabRemoveCommand("down"), clusterUse{fallback: always(toFiles)})
-	return commandline.OldCommand(c, "lab remove")
 }
 
 // oneNode requires the name of one node.

@@ -48,7 +48,7 @@ func TestExitCodes(t *testing.T) {
 		{"lab heal node-1 node-2", 64, "want the name of one node, got 2"},
 		{"lab status --state /nowhere/lab", 1, "no lab is up in /nowhere/lab\n  hint: `imagebuild lab up"},
 		{"lab env --state /nowhere/lab", 1, "no lab is up in /nowhere/lab"},
-		{"lab down --state /nowhere/lab", 1, "no lab is up in /nowhere/lab"},
+		{"lab remove --state /nowhere/lab", 1, "no lab is up in /nowhere/lab"},
 		{"report", 64, "want one report, got 0"},
 		{"report --format yaml x", 64, `unknown format "yaml" (known: text, json, junit, sarif, oscal, html, prometheus)`},
 		{"report /nowhere.json", 1, "open report: "},
@@ -129,7 +129,7 @@ func TestControlsReferenceIsFresh(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, out, _ := cli("controls", "--markdown"); out != string(committed) {
+	if _, out, _ := cli("controls", "--format", "markdown"); out != string(committed) {
 		t.Error("hardening/CONTROLS.md is stale: run make generate")
 	}
 }

@@ -83,7 +83,6 @@ Without IMAGE, the distribution's installer installs its own system, which a scr
 	c.Flags().StringVar(&shared.disk, "disk", "",
 		"the `DISK` to install on: /dev/disk/by-id/NAME, or with IMAGE size:FROM-TO (default with IMAGE: the only disk that is large enough)")
 	c.Flags().BoolVar(&shared.eraseDisk, "erase-disk", false, "install on the disk even if it is not empty")
-	commandline.Renamed(c, "overwrite", "erase-disk")
 	c.Flags().StringVar(&baked.seed, "seed", "", "with IMAGE, put this `SEED` without secrets on each disk (default: node.hcl comes from DHCP option 224)")
 	c.Flags().StringVar(&baked.callback, "callback", "", "with IMAGE, request this `URL` when the installation has finished")
 	return c

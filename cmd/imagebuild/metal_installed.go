@@ -29,8 +29,7 @@ type installedFlags struct {
 }
 
 func (f *installedFlags) register(c *cobra.Command) {
-	f.profile.register(c)
-	_ = c.Flags().MarkDeprecated("layout", "the layout of these machines is always installed") // fails for a flag that is not there
+	f.profile.registerWithoutLayout(c)
 	f.key.register(c)
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "the machine's node.hcl: a `FILE`, or an HTTPS URL that the machine reads at each boot")
 	c.Flags().StringVar(&f.source, "source", "", "URL of the packages: a mirror of Debian, or the BaseOS repository of the RHEL family")

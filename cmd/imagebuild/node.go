@@ -19,7 +19,7 @@ all that is needed: name it as DIR, or run the commands inside it.`,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	commandline.Group(c, "Prepare",
-		newNodeCheckCommand(), newNodeSeedCommand(), newNodeCACommand(), newNodeContextCommand())
+		newNodeCheckCommand(), newNodeSeedCommand(), newNodeContextCommand())
 	commandline.Group(c, "Examine nodes",
 		newNodeStatusCommand(), newNodeLogsCommand(), newNodeProbeCommand(), newNodeSupportCommand())
 	commandline.Group(c, "Change nodes", changeCommands()...)

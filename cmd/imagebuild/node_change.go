@@ -20,7 +20,6 @@ func changeCommands() []*cobra.Command {
 		newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
 		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(), newNodeFirmwareCommand(),
 		newNodeSetClockCommand(),
-		commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
 	}
 }
 
@@ -41,8 +40,8 @@ func (f *changeFlags) register(c *cobra.Command) {
 	})
 }
 
-func (f *changeFlags) registerTimeout(c *cobra.Command, oldNames ...string) {
-	commandline.Timeout(c, &f.wait, 10*time.Minute, "wait this `TIME` for each node to serve again", oldNames...)
+func (f *changeFlags) registerTimeout(c *cobra.Command) {
+	commandline.Timeout(c, &f.wait, 10*time.Minute, "wait this `TIME` for each node to serve again")
 }
 
 func (f *changeFlags) registerRisk(c *cobra.Command) {

@@ -22,11 +22,6 @@ type recoverFlags struct {
 	noCopy     bool
 }
 
-// recoverActionFlags are the commands below recover, which were released as its flags.
-var recoverActionFlags = map[string]messages.Action{
-	"undo": messages.Undo, "discard-copies": messages.Discard, "generate-root": messages.GenerateRoot, "recovery-mode": messages.RecoveryMode,
-}
-
 func newNodeRecoverCommand() *cobra.Command {
 	f := recoverFlags{action: messages.SetPeers}
 	c := &cobra.Command{
@@ -48,18 +43,9 @@ The command requires the role admin, and so do the commands below it.`,
   imagebuild node recover`,
 	}
 	f.attach(c, "the cluster: rewrites its list of members, and may reset survivors")
-	f.registerTimeout(c, "wait")
+	f.registerTimeout(c)
 	f.registerKeep(c, "recover from this `NODE` alone, instead of the recommended ones")
 	c.AddCommand(newRecoverUndoCommand(), newDiscardCopiesCommand(), newGenerateRootCommand(), newRecoveryModeCommand())
-
-	for name := range recoverActionFlags {
-		c.Flags().Bool(name, false, "")
-		commandline.OldFlag(c, name, "node recover "+name)
-	}
-	f.registerCopy(c)
-	commandline.OldFlag(c, "copy", "node recover undo --copy")
-	f.registerRisk(c)
-	commandline.OldFlag(c, "risk-quorum", "node recover generate-root --risk-quorum")
 	return c
 }
 
@@ -80,34 +66,15 @@ func (f *recoverFlags) registerKeep(c *cobra.Command, usage string) {
 	c.Flags().BoolVar(&f.noCopy, "no-copy", false, "keep no copy of the Raft data, because there is no room for one")
 }
 
-func (f *recoverFlags) registerCopy(c *cobra.Command) {
-	c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
-}
-
-// check also takes the action from the released flags.
 func (f *recoverFlags) check(c *cobra.Command) error {
-	actions := 0
-	for name, action := range recoverActionFlags {
-		if isSet, _ := c.Flags().GetBool(name); isSet { // The commands below recover lack these flags.
-			f.action = action
-			actions++
-		}
-	}
-	undoes := f.action == messages.Undo
-	keepsData := f.action == messages.GenerateRoot || f.action == messages.Discard
+	needsNode := f.action == messages.Undo || c.Flags().Changed("keep")
 	switch {
-	case actions > 1:
-		return errors.New("--recovery-mode, --generate-root, --undo and --discard-copies are mutually exclusive")
-	case f.keep == "" && (undoes || c.Flags().Changed("keep")):
+	case needsNode && f.keep == "":
 		return errors.New("name a node with --keep")
-	case keepsData && (f.keep != "" || f.noCopy):
-		return errors.New("--keep and --no-copy do not apply to --generate-root and --discard-copies")
-	case c.Flags().Changed("copy") && (!undoes || f.copy == ""):
-		return errors.New("--copy requires the command undo, and the name of a copy")
+	case c.Flags().Changed("copy") && f.copy == "":
+		return errors.New("--copy requires the name of a copy")
 	case f.wait < 0:
 		return errors.New("--timeout must not be negative")
-	case f.riskQuorum && f.action != messages.GenerateRoot:
-		return errors.New("--risk-quorum requires the command generate-root")
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ The plan names the other copies, which --copy selects. The node first keeps a co
 	f.attach(c, "one node: replaces its Raft data with an earlier copy")
 	f.registerTimeout(c)
 	f.registerKeep(c, "return this `NODE` to its copy")
-	f.registerCopy(c)
+	c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
 	return c
 }
 

@@ -65,7 +65,7 @@ names each value that the node could not try.`,
 		},
 	}
 	f.register(c)
-	f.registerTimeout(c, "wait")
+	f.registerTimeout(c)
 	f.registerRisk(c)
 	c.Flags().StringVar(&file, "node-config", "", "send the node.hcl in `FILE`; requires the role admin")
 	c.Flags().BoolVar(&p.Forget, "from-source", false, "discard a node.hcl that was sent, and read the source again; requires the role admin")
@@ -76,8 +76,6 @@ names each value that the node could not try.`,
 	c.Flags().StringArrayVar(&p.Credentials.Restore, "restore-credential", nil,
 		"use the source's value of the credential `NAME` again; can be repeated; requires the role admin")
 	c.Flags().BoolVar(&p.Credentials.AllowUnencrypted, "allow-unencrypted", false, "let a node without encrypted data keep a secret on its disk")
-	commandline.Renamed(c, "file", "node-config")
-	commandline.Renamed(c, "forget", "from-source")
 	checkFlags(c, func(c *cobra.Command, _ []string) error {
 		if c.Flags().Changed("node-config") && p.Forget {
 			return errors.New("--node-config and --from-source are mutually exclusive")

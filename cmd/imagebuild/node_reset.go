@@ -49,7 +49,7 @@ command requires the role admin.`,
 		},
 	}
 	f.register(c)
-	f.registerTimeout(c, "wait")
+	f.registerTimeout(c)
 	f.registerRisk(c)
 	_ = c.Flags().MarkHidden("all")
 	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member may have it")

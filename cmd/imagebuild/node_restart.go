@@ -54,7 +54,7 @@ func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Comman
 		return f.print(c, changes)
 	}
 	f.register(c)
-	f.registerTimeout(c, "wait")
+	f.registerTimeout(c)
 	f.registerRisk(c)
 	f.requireSelection(c)
 	return commandline.Changes(onNodes(c), commandline.Change{What: what})

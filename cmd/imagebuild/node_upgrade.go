@@ -19,7 +19,6 @@ import (
 func newNodeUpgradeCommand() *cobra.Command {
 	var f changeFlags
 	var u nodeops.Upgrade
-	var forget, cancel bool
 	c := &cobra.Command{
 		Use:   "upgrade IMAGE",
 		Short: "Upgrade nodes with two slots in place",
@@ -38,18 +37,12 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
   imagebuild node upgrade out/image --all --stage-only`,
 		RunE: func(c *cobra.Command, args []string) error {
 			u.DryRun = commandline.DryRun(c)
-			if dir := clusterOf(c).dir; dir != "" && len(args) == 0 && !forget && !cancel {
+			if dir := clusterOf(c).dir; dir != "" && len(args) == 0 {
 				args = []string{dir.Path(clusterdir.ImageDir)}
 			}
 			nodes, err := f.nodes(c, operator.Upgrade)
 			if err != nil {
 				return err
-			}
-			if cancel {
-				return f.cancelUpgrade(c, nodes)
-			}
-			if forget {
-				return f.forgetImages(c, nodes)
 			}
 			image, disk, err := slotimage.Open(args[0])
 			if err != nil {
@@ -63,21 +56,11 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
 	f.register(c)
 	f.registerRisk(c)
 	insistFlags(c, &u.Insist)
-	commandline.Timeout(c, &f.wait, 30*time.Minute, "wait this `TIME` for each node to serve again or to fall back", "wait")
+	commandline.Timeout(c, &f.wait, 30*time.Minute, "wait this `TIME` for each node to serve again or to fall back")
 	c.Flags().BoolVar(&u.StageOnly, "stage-only", false, "write the image to the idle slots, and reboot no node")
-	c.Flags().BoolVar(&forget, "forget", false, "have the nodes forget the images that have failed on them")
-	c.Flags().BoolVar(&cancel, "cancel", false, "end the stagings that are running on the nodes; requires the role admin")
-	commandline.OldFlag(c, "forget", "node forget-images")
-	commandline.OldFlag(c, "cancel", "node cancel-upgrade")
 	checkFlags(c, func(c *cobra.Command, args []string) error {
-		dryRun := commandline.DryRun(c)
 		usesDirectory := len(args) == 0 && clusterOf(c).dir != ""
-		switch {
-		case cancel && (len(args) > 0 || dryRun || u.StageOnly || forget):
-			return errors.New("--cancel excludes an image, --dry-run, --stage-only and --forget")
-		case forget && (len(args) > 0 || dryRun || u.StageOnly):
-			return errors.New("--forget excludes an image, --dry-run and --stage-only")
-		case !forget && !cancel && len(args) != 1 && !usesDirectory:
+		if len(args) != 1 && !usesDirectory {
 			return errors.New("name one image: the output directory of its bake")
 		}
 		return nil

@@ -8,13 +8,11 @@ import (
 
 func TestUpgradeCommandsNameTheirMistakes(t *testing.T) {
 	for line, want := range map[string]string{
-		"node upgrade --all":                    "name one image",
-		"node upgrade out/image":                "name a node with --node",
-		"node upgrade out/image --all --forget": "--forget excludes an image",
-		"node upgrade out/image --all --cancel": "--cancel excludes an image",
-		"rollout out/image --in-place --all":    "--replace-all replaces machines, so it excludes --in-place",
-		"rollout out/image --in-place -- true":  "COMMAND replaces machines",
-		"rollout out/image --retry":             "--retry requires --in-place",
+		"node upgrade --all":                         "name one image",
+		"node upgrade out/image":                     "name a node with --node",
+		"rollout out/image --in-place --replace-all": "--replace-all replaces machines, so it excludes --in-place",
+		"rollout out/image --in-place -- true":       "COMMAND replaces machines",
+		"rollout out/image --retry":                  "--retry requires --in-place",
 
 		"rollout out/image --in-place --format json": "pass --dry-run",
 	} {

@@ -20,12 +20,15 @@ import (
 type profileFlags struct{ profile.Choice }
 
 func (f *profileFlags) register(c *cobra.Command) {
+	c.Flags().StringVar(&f.Layout, "layout", distribution.LayoutName(distribution.Immutable),
+		"`LAYOUT` of the node: immutable for an image that Strongroom bakes, installed for a machine that it hardens")
+	commandline.Complete(c, "layout", distribution.LayoutNames()...)
+	f.registerWithoutLayout(c)
+}
+
+func (f *profileFlags) registerWithoutLayout(c *cobra.Command) {
 	c.Flags().StringVar(&f.Profile, "profile", "vault/vm",
 		"`SERVER/PLATFORM`, where the server is vault or openbao and the platform is cloud, vm, metal or container")
-	c.Flags().StringVar(&f.Layout, "layout", distribution.Immutable,
-		"`LAYOUT` of the node: immutable for an image that Strongroom bakes, installed for a machine that it hardens")
-	commandline.PreferDefault(c, "layout", distribution.LayoutName(distribution.Immutable))
-	commandline.Complete(c, "layout", distribution.LayoutNames()...)
 	c.Flags().StringVar(&f.Distribution, "distribution", "debian/trixie", "Linux `DISTRIBUTION` of the node")
 	c.Flags().Var(setFlag{&f.Parameters}, "set", "set a parameter, as `NAME=VALUE`; can be repeated")
 	c.Flags().StringArrayVar(&f.SiteControls, "controls", nil, "add your own controls from `FILE`; can be repeated")

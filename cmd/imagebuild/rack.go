@@ -82,7 +82,7 @@ func (f *rackFlags) registerRestart(c *cobra.Command) {
 }
 
 func (f *rackFlags) registerTimeout(c *cobra.Command) {
-	commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress", "wait")
+	commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress")
 }
 
 // These are the phases whose rules give only notices when a command reads the inventory.
@@ -170,7 +170,6 @@ nothing. The exit status is 1 if a machine is blocked.`,
 	f.register(c)
 	f.registerRestart(c)
 	c.Flags().BoolVar(&nodeHCL, "print-node-config", false, "print the node.hcl of one machine instead, and connect to nothing")
-	commandline.Renamed(c, "node-hcl", "print-node-config")
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if nodeHCL {

@@ -92,7 +92,7 @@ status is 0. --share and --share-dir take encrypted key shares, and check that t
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
 	c.Flags().BoolVar(&f.passive, "passive", false, "accept that a Shamir seal stays sealed for lack of shares; every test is passive")
 	f.shares.register(c)
-	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`", "within")
+	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`")
 	f.format = formatFlag(c, textOrJSON)
 	return onCluster(c, clusterUse{arguments: "[FILE | FOLDER]", fallback: func(args []string) fallback {
 		if len(args) > 0 && f.server != "" {

@@ -70,12 +70,11 @@ directory may restore, so pass --with-token. For a cluster that is lost, use "im
 	c.Flags().BoolVar(&f.noBackup, "no-backup", false, "do not save the state that --replace-cluster overwrites")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
 	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with a Shamir seal, wait until the key holders have unsealed the restored server, and confirm the result")
-	commandline.Timeout(c, &f.patience, restore.DefaultPatience, "wait this `TIME` for the server after the upload", "patience")
+	commandline.Timeout(c, &f.patience, restore.DefaultPatience, "wait this `TIME` for the server after the upload")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
-	commandline.Renamed(c, "overwrite", "replace-cluster")
 	onCluster(c, clusterUse{arguments: "[ARCHIVE]", fallback: withArgument(toVariables)})
 	return commandline.Changes(c, commandline.Change{
 		What: "the cluster of DIR or at VAULT_ADDR: replaces all its data with a backup",

@@ -16,7 +16,7 @@ func TestSnapshotCommandsNameWhatIsMissing(t *testing.T) {
 	}{
 		{"restore", "", "", exitUsage, "want one archive, got 0"},
 		{"restore a --agent-user me", "", "", exitUsage, "--agent-user and --agent-password-file require each other"},
-		{"restore a --patience 0s", "", "", exitUsage, "--timeout: 0s is not positive"},
+		{"restore a --timeout 0s", "", "", exitUsage, "--timeout: 0s is not positive"},
 		{"restore a", "", "token", exitFailure, "VAULT_ADDR is not set"},
 		{"restore a", "https://127.0.0.1:1", "", exitFailure, "VAULT_TOKEN is not set"},
 		{"restore .", "https://127.0.0.1:1", "token", exitFailure, "nothing was restored: . is not a regular file"},

@@ -74,7 +74,6 @@ func (f *rolesFlags) connect(c *cobra.Command) (*vaultclient.Cluster, error) {
 func (f *rolesFlags) registerChange(c *cobra.Command, what string) {
 	f.register(c)
 	commandline.Changes(c, commandline.Change{What: what})
-	commandline.Renamed(c, "apply", "yes")
 }
 
 // errNoChanges spares the question if a plan is empty.

@@ -105,13 +105,11 @@ for the cluster's name, which is VAULT_TLS_SERVER_NAME or else the host of VAULT
 	c.Flags().StringVar(&f.test, "smoke-test", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
 	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins, leases, shares or backups")
 	commandline.Timeout(c, &f.timeout, 20*time.Minute,
-		"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
+		"wait this `TIME` for each new node, and for the cluster to become healthy")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
 	c.Flags().IntVar(&f.agentPort, "agent-port", rollout.DefaultAgentPort, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth and you have no context")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
-	commandline.Renamed(c, "all", "replace-all")
-	commandline.Renamed(c, "check", "smoke-test")
 	f.inPlace.register(c)
 	checkFlags(c, func(c *cobra.Command, args []string) (err error) {
 		f.dryRun = commandline.DryRun(c)

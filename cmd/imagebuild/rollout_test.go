@@ -104,7 +104,7 @@ func TestRolloutRefuses(t *testing.T) {
 		code int
 		want []string
 	}{
-		{[]string{"--agent-user", "ops", "--api-port", "0", "--patience", "0s", "--size", "-1"}, exitUsage,
+		{[]string{"--agent-user", "ops", "--api-port", "0", "--timeout", "0s", "--size", "-1"}, exitUsage,
 			[]string{"--image", "require each other", "--api-port: 0 is not a port", "--timeout", "--size: -1"}},
 		{[]string{"--image", image, "./replace.sh"}, exitUsage, []string{`unexpected argument "./replace.sh": write COMMAND after --`}},
 		{[]string{"--image", image}, exitFailure, []string{"VAULT_TOKEN"}},

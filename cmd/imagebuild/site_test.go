@@ -101,7 +101,7 @@ controls:
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, args := range [][]string{{"controls"}, {"controls", "--markdown"}} {
+	for _, args := range [][]string{{"controls"}, {"controls", "--format", "markdown"}} {
 		code, out, stderr := cli(append(args, "--controls", file)...)
 		if code != 0 {
 			t.Fatal(stderr)

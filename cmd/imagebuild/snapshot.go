@@ -22,7 +22,7 @@ operator's machine. "imagebuild help backups" and "imagebuild help restore" desc
 		SuggestFor: []string{"backup"},
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newSnapshotTakeCommand("take"), newSnapshotFetchCommand(), newSnapshotListCommand(),
+	c.AddCommand(newSnapshotTakeCommand(), newSnapshotFetchCommand(), newSnapshotListCommand(),
 		newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
 }

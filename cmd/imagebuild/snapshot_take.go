@@ -15,10 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
-func newSnapshotTakeCommand(name string) *cobra.Command {
+func newSnapshotTakeCommand() *cobra.Command {
 	var f changeFlags
 	c := &cobra.Command{
-		Use:   name,
+		Use:   "take",
 		Short: "Take a backup now",
 		Long: `take finds the active node, and has it write a new backup to every sink of its snapshot block. It returns when each
 archive has been verified and read back, and fails if any sink has failed. The backup does not pass through this

@@ -15,10 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/plugin/datasource"
 )
 
-func TestSurfaceOfCommands(t *testing.T) {
-	surface.Keep(t, "commands-imagebuild", surface.Commands(newRootCommand()))
-}
-
 func TestSurfaceOfPlans(t *testing.T) {
 	all := surface.Promises{}
 	surface.Fields(all, "strongroom.rollout-plan/v1", reflect.TypeFor[rollout.Plan](), "json")

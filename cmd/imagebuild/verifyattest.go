@@ -101,7 +101,7 @@ and 64 for a usage error.`,
 		"`FILE` with the measurements of the first image of a node that was upgraded in place, whose boot loader it still has")
 	c.Flags().StringArrayVar(&f.pcrs, "pcr", nil, "expected value of a PCR, as `INDEX=HEX`, in addition to or instead of the image's; can be repeated")
 	c.Flags().StringVar(&f.report, "report", "", "`FILE` with the report, instead of the one in the attestation")
-	f.format = formatFlag(c, textOrJSON, commandline.JSON)
+	f.format = formatFlag(c, textOrJSON)
 	checkFlags(c, f.check)
 	return onCluster(c, clusterUse{arguments: "FILE", fallback: func([]string) fallback {
 		if c.Flags().Changed("measurements") || len(f.pcrs) > 0 {

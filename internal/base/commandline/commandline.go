@@ -1,5 +1,5 @@
 // Package commandline holds what the command lines of hostcheck and imagebuild share: groups in the help, suggestions
-// after a typing mistake, the flag --format, old spellings, and the plan and the question before a change.
+// after a typing mistake, the flags --format and --timeout, and the plan and the question before a change.
 package commandline
 
 import (
@@ -22,8 +22,6 @@ func (m *Mistake) Unwrap() error { return m.error }
 // Execute runs the command that the arguments of root select. It reports an unknown command or an invalid flag as a
 // [Mistake], and suggests what may have been meant.
 func Execute(ctx context.Context, root *cobra.Command) error {
-	PrepareHelp(root)
-	resolveOldNames(root)
 	root.DisableSuggestions = true // cobra's own are indented with tabs, which we print as escapes
 	root.SetFlagErrorFunc(flagMistake)
 	c, err := root.ExecuteContextC(ctx)

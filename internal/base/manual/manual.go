@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
-	"github.com/strongroom/strongroom/internal/base/commandline"
 )
 
 // Main writes the pages of a program into the directory that is its one argument, of the day that SOURCE_DATE_EPOCH says, and ends.
@@ -32,7 +31,6 @@ func Main(root *cobra.Command) {
 // program and day give the same bytes.
 func Write(root *cobra.Command, dir string, day time.Time) error {
 	root.DisableAutoGenTag = true // no line that names the generator and today
-	commandline.PrepareHelp(root)
 	prepare(root)
 	header := &doc.GenManHeader{
 		Section: "1", Date: &day, Source: "Strongroom " + root.Version, Manual: "Strongroom",

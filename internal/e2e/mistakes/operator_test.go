@@ -19,8 +19,8 @@ type command struct {
 	session *nodeclient.Session
 	node    string // --node; empty: --all
 	keep    string // --keep
-	file    []byte // --file
-	forget  bool   // --forget
+	file    []byte // --node-config
+	forget  bool   // --from-source
 	bad     bool   // the image does not work
 	// reading is how long the operator takes to confirm a plan.
 	reading time.Duration

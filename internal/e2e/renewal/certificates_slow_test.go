@@ -67,7 +67,7 @@ func TestNewClusterLooksAfterItsCertificates(t *testing.T) {
 	s.awaitHealth()
 	s.startColdAfterExpiry()
 	s.renew()
-	s.succeeds("node snapshot --all --yes")
+	s.succeeds("snapshot take --all --yes")
 	for i, m := range s.machines {
 		if strings.Contains(m.Journal(), "PRIVATE KEY") {
 			t.Errorf("the journal of %s contains a key", host(i))

@@ -75,8 +75,8 @@ func newSite(t *testing.T) *site {
 	}
 	s := &site{World: world.New(t), t: t, programs: programs, directory: t.TempDir()}
 	s.succeeds("certificate create-ca ca --nodes " + balancer + " --nodes 10.99.0.0/24")
-	s.succeeds("node ca create operators")
-	s.succeeds("node ca issue operators --name alice --role admin --output alice.pem")
+	s.succeeds("certificate create-operator-ca operators")
+	s.succeeds("certificate issue operators --name alice --role admin --output alice.pem")
 	s.root = certtest.LoadCA(t, s.read("ca/ca.pem"), s.read("ca/ca-key.pem"))
 	s.image = s.NewImage(programs+"/hostcheck", server)
 	for i := range 3 {

@@ -104,7 +104,7 @@ func newSite(t *testing.T) *site {
 	s.dave = s.newPerson("dave").withSSHKey()
 	s.alice.does("certificate create-ca ca --nodes vault.example.net --nodes 10.99.0.0/24")
 	s.alice.does("certificate issue ca --login alice.glass.example.net --output glass.pem")
-	s.alice.does("node ca create operators")
+	s.alice.does("certificate create-operator-ca operators")
 	s.root = certtest.LoadCA(t, s.read("ca/ca.pem"), s.read("ca/ca-key.pem"))
 	s.write("node.hcl", fmt.Appendf(nil, config, s.alice.key))
 	s.write("first.hcl", fmt.Appendf(s.read("node.hcl"), bootstrapBlock, s.alice.key, s.bob.key, s.carol.key))

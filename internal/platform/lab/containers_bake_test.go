@@ -104,7 +104,7 @@ func (u *user) giveUpRoot() {
 			u.types("imagebuild lab remove try --yes")
 		}
 		u.wrapper = nil
-		u.types("imagebuild lab unplug try --yes")
+		u.types("imagebuild lab kill try --yes")
 		group := must.Get(os.Readlink(u.home + "/cgroup"))
 		eventually.Succeeds(u.t, "the lab has left neither a process nor a control group", time.Minute, func() error { return os.Remove(group) })
 	})

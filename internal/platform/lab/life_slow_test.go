@@ -8,7 +8,7 @@ import "testing"
 func TestLabOfOneMachineKeepsItsSecret(t *testing.T) {
 	u := newUser(t, t.TempDir(), "--platform lab --nodes 1")
 	u.start()
-	u.types("imagebuild lab unplug try --yes; "+up, "Switch try-1 on.")
+	u.types("imagebuild lab kill try --yes; "+up, "Switch try-1 on.")
 	u.types(getSecret, "example")
 	u.types("sed -i s/30d/20d/ try/lab.hcl; "+up, "applied the new node.hcl")
 	u.upgrade()

@@ -2,12 +2,7 @@
 package commandtest
 
 import (
-	"cmp"
 	_ "embed"
-	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/testkit/docstest"
-	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // vocabulary contains the name and the type of every flag that a help shows.
@@ -49,8 +42,7 @@ func Walk(root *cobra.Command, visit func(path string, c *cobra.Command)) {
 }
 
 // Conventions checks all commands of a program. exempt lists those that are not declared with [commandline.Changes].
-func Conventions(t *testing.T, root *cobra.Command, project string, exempt []string) {
-	manual := string(must.Get(os.ReadFile(filepath.Join(project, "docs/reference/command-line.md"))))
+func Conventions(t *testing.T, root *cobra.Command, exempt []string) {
 	var paths []string
 	Walk(root, func(path string, c *cobra.Command) {
 		paths = append(paths, path)
@@ -62,22 +54,12 @@ func Conventions(t *testing.T, root *cobra.Command, project string, exempt []str
 			t.Errorf("%s: exactly the changing commands take --yes, and begin their help with what they change", path)
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) { checkFlag(t, path, f) })
-		for old, instead := range commandline.OldSpellings(c) {
-			row := fmt.Sprintf("`%s`.*\\| `%s` \\| `%s` \\|", path, cmp.Or(old, path), instead)
-			if !regexp.MustCompile(row).MatchString(manual) {
-				t.Errorf("%s %s is missing from the old spellings in docs/reference/command-line.md", path, old)
-			}
-			if old != "" && regexp.MustCompile(old+`([^-a-z]|$)`).MatchString(c.Long+c.UsageString()) {
-				t.Errorf("the help of %s shows the old spelling %s", path, old)
-			}
-		}
 	})
 	for _, path := range exempt {
 		if !slices.Contains(paths, path) {
 			t.Errorf("this test lists %q, which is not a command", path)
 		}
 	}
-	checkManual(t, root, project)
 }
 
 func checkFlag(t *testing.T, path string, f *pflag.Flag) {
@@ -89,18 +71,5 @@ func checkFlag(t *testing.T, path string, f *pflag.Flag) {
 		t.Errorf("%s --%s has another meaning than %q", path, f.Name, meanings[f.Name])
 	case !slices.Contains(strings.Split(vocabulary, "\n"), entry):
 		t.Errorf("%s: the flag %q is new: use the flag in commandtest/flags.txt that means the same, or add it", path, entry)
-	}
-}
-
-func checkManual(t *testing.T, root *cobra.Command, project string) {
-	for _, page := range docstest.Pages(t, project) {
-		for _, call := range page.Calls(t, root.Name()) {
-			c, words, _ := root.Find(call.Args) // Another test reports unknown commands.
-			for old, instead := range commandline.OldSpellings(c) {
-				if old == "" || slices.Contains(words, old) {
-					t.Errorf("%s: %s: write %s", page.Name, call.Text, instead)
-				}
-			}
-		}
 	}
 }

@@ -20,7 +20,7 @@ frozen: ["a kept node.hcl could not be verified"]
 
 # The commands that run another command as a whole, whose messages are checked only for that command. Of the lab's
 # faults, only replace does so, but they share their code.
-runs: {lab drill: up, lab replace: up, lab cut: up, lab heal: up, lab kill: up, lab poweroff: up, lab start: up, lab unplug: up}
+runs: {lab drill: up, lab replace: up, lab cut: up, lab heal: up, lab kill: up, lab poweroff: up, lab start: up}
 
 # The commands that reach a message with a bare flag, but never print it, because of a condition on the way.
 unprinted:
@@ -44,7 +44,7 @@ unprinted:
 
     # The warning appears only if the flag was passed.
     cmd/imagebuild/node_change.go --risk-quorum: [node cancel-upgrade, node forget-images]
-    cmd/imagebuild/node_recover.go --risk-quorum: [node recover discard-copies, node recover recovery-mode, node recover undo]
+    cmd/imagebuild/node_recover.go --risk-quorum: [node recover, node recover discard-copies, node recover recovery-mode, node recover undo]
 
     # The commands below "node recover" share one function, and these do not use its plan of a recovery.
     cmd/imagebuild/node_recover.go --keep: &unplanned [node recover discard-copies, node recover generate-root]
@@ -52,4 +52,4 @@ unprinted:
     internal/operate/nodeops/plan_finish.go --no-copy: *unplanned
     internal/operate/nodeops/plan_missing.go --keep: *unplanned
     internal/operate/nodeops/plan_rebuild.go --keep: *unplanned
-    internal/operate/nodeops/plan.go --copy: [node recover discard-copies, node recover generate-root, node recover recovery-mode]
+    internal/operate/nodeops/plan.go --copy: [node recover, node recover discard-copies, node recover generate-root, node recover recovery-mode]

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/testkit/sourcetest"
 )
 
@@ -58,7 +57,7 @@ func (r hintRules) mentions(text sourcetest.Text) []mention {
 	return all
 }
 
-// check returns an error if a command of root, or a flag, does not exist or is an old spelling.
+// check returns an error if a command of root, or a flag, does not exist.
 func (r hintRules) check(m mention, root *cobra.Command) error {
 	if m.isBare() || isVariable(m.command[0]) {
 		return checkAnyHas(m.flag)
@@ -78,11 +77,6 @@ func (r hintRules) check(m mention, root *cobra.Command) error {
 	}
 	if m.flag != "" && !hasFlag(c, m.flag) {
 		return fmt.Errorf("%s has no flag --%s", c.CommandPath(), m.flag)
-	}
-	for old, instead := range commandline.OldSpellings(c) {
-		if old == "" || old == "--"+m.flag {
-			return fmt.Errorf("write %s instead of the old spelling", instead)
-		}
 	}
 	return nil
 }

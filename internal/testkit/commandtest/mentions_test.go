@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/testkit/sourcetest"
 )
 
@@ -17,7 +16,7 @@ func TestWrongHintsAreFound(t *testing.T) {
 	root := &cobra.Command{Use: "imagebuild"}
 	up := &cobra.Command{Use: "up"}
 	up.Flags().Bool("yes", false, "")
-	root.AddCommand(up, commandline.OldCommand(&cobra.Command{Use: "apply"}, "up"))
+	root.AddCommand(up)
 	rules := readRules(t)
 	for _, c := range []struct {
 		text, want  string
@@ -28,7 +27,6 @@ func TestWrongHintsAreFound(t *testing.T) {
 		{"run imagebuild up, or pass --force", "<nil>", true},
 		{"run imagebuild down", `no command "down"`, false},
 		{"run imagebuild up DIR --force.", "no flag --force", false},
-		{"run imagebuild apply", "old spelling", false},
 		{"pass --froce", "no help shows", true},
 	} {
 		mentions := rules.mentions(sourcetest.Text{Value: c.text})
