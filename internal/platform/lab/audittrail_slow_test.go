@@ -41,9 +41,7 @@ func TestAuditLogOutlivesItsMachines(t *testing.T) {
 func TestAuditLogReachesTheBucket(t *testing.T) {
 	c := newCompanyWithStore(t)
 	u := install(t, emptyDisk(t))
-	u.environment = append(u.environment, "HTTPS_PROXY=http://"+onLoopback(c.proxyPort), "COMPANY="+c.dir)
-	l := startAudited(u, fmt.Sprintf(`--backup-store https://%s:%d/backups --backup-store-ca "$COMPANY/root.pem"`+
-		` --backup-access-key vault --backup-secret-key-file "$COMPANY/secret-key"`, network.HostName, c.storePort))
+	l := startAudited(u, offerBucket(u, c))
 	l.awaitUpload(c)
 	l.rotate()
 	l.upgrade()
@@ -60,6 +58,28 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 	l.destroy()
 	l.types("rm -rf try/backups") // A fresh clone has only the bucket.
 	l.client.requireAllInLog()
+}
+
+// Only a virtual machine enforces the AppArmor profiles of the upload and of the operator's download.
+func TestAuditLogLeavesAVirtualMachine(t *testing.T) {
+	c := newCompanyWithStore(t)
+	u := install(t, t.TempDir())
+	u.writeDirectory("--platform lab --nodes 1 " + offerBucket(u, c))
+	u.start()
+	l := auditedLab{user: u, client: startNumbering(u)}
+	l.awaitUpload(c)
+	l.types("imagebuild snapshot fetch try")
+	l.types(`if grep -aF 'apparmor="DENIED"' try/lab.state/*/console.log; then false; fi`)
+	l.destroy()
+	l.types("rm -rf try/backups")
+	l.client.requireAllInLog()
+}
+
+// offerBucket returns the flags of init for the company's object store.
+func offerBucket(u *user, c *company) string {
+	u.environment = append(u.environment, "HTTPS_PROXY=http://"+onLoopback(c.proxyPort), "COMPANY="+c.dir)
+	return fmt.Sprintf(`--backup-store https://%s:%d/backups --backup-store-ca "$COMPANY/root.pem"`+
+		` --backup-access-key vault --backup-secret-key-file "$COMPANY/secret-key"`, network.HostName, c.storePort)
 }
 
 func startAudited(u *user, flags string) auditedLab {

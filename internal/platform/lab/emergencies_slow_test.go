@@ -112,7 +112,7 @@ func (e *emergency) cutPower() {
 
 func (e *emergency) expireCertificates() {
 	e.stage("all-certificates-expired", "expired-certificates")
-	e.pagesOutage("help expired-certificates")
+	e.prometheus.AwaitPending(e.t, "StrongroomExpiryCritical", 2*time.Minute) // The cluster keeps its active node.
 }
 
 func (e *emergency) damageNode() {
