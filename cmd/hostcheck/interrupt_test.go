@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -37,6 +39,8 @@ func TestInterrupt(t *testing.T) {
 			defer systemd.Close()
 
 			cmd := exec.Command("hostcheck", "verify", "--stage", "boot", "--root", root, "--baseline", baseline)
+			var output strings.Builder
+			cmd.Stdout = &output
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +52,6 @@ func TestInterrupt(t *testing.T) {
 				t.Fatalf("hostcheck did not ask systemd: %v", err)
 			}
 			defer conn.Close()
-			started := time.Now()
 			if err := cmd.Process.Signal(s); err != nil {
 				t.Fatal(err)
 			}
@@ -56,9 +59,9 @@ func TestInterrupt(t *testing.T) {
 			if code := cmd.ProcessState.ExitCode(); code != exitInterrupted {
 				t.Errorf("exit code %d, want %d", code, exitInterrupted)
 			}
-			// The time-out of a control would end it as well, and later.
-			if waited := time.Since(started); waited > 3*time.Second {
-				t.Errorf("ended %v after the signal", waited)
+			// The time-out of a control would end it as well.
+			if strings.Contains(output.String(), context.DeadlineExceeded.Error()) {
+				t.Errorf("hostcheck has waited for systemd after the signal:\n%s", &output)
 			}
 		})
 	}

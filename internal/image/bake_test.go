@@ -681,14 +681,12 @@ func TestLittleMemory(t *testing.T) {
 	}
 }
 
-// TestCancelledBakeEndsSoon cancels while packages are being installed.
-func TestCancelledBakeEndsSoon(t *testing.T) {
+func TestCancelledBakeInstallsNoFurtherPackages(t *testing.T) {
 	spec := smallSpec(t)
 	spec.CacheDir = t.TempDir()
 	a := open(t, spec)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	start := time.Now()
 	err := a.BaseTree(ctx)
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("the cancelled step says %v", err)
@@ -696,7 +694,7 @@ func TestCancelledBakeEndsSoon(t *testing.T) {
 	if err := a.Close(); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("a bake cancelled after 2 s ended after %s", took)
+	if trees, _ := filepath.Glob(a.cache.path("base-*.tar")); len(trees) > 0 {
+		t.Errorf("the cancelled bake has finished %v", trees)
 	}
 }

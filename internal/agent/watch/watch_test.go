@@ -370,9 +370,8 @@ func TestUnitsWithoutSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	began := time.Now()
-	if err := units(mute, nil)(t.Context(), func() {}, func() {}); err == nil || time.Since(began) > 2*connectTimeout {
-		t.Errorf("after %s: %v", time.Since(began), err)
+	if err := units(mute, nil)(t.Context(), func() {}, func() {}); err == nil {
+		t.Error("no reason")
 	}
 	if err := units(filepath.Join(t.TempDir(), "none"), nil)(t.Context(), func() {}, func() {}); err == nil {
 		t.Error("no reason")

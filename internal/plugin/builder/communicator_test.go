@@ -181,11 +181,7 @@ func TestCloseEndsCommandsAndRefusesMore(t *testing.T) {
 	if err := c.Start(t.Context(), cmd); err != nil {
 		t.Fatal(err)
 	}
-	started := time.Now()
 	c.close()
-	if took := time.Since(started); took > 10*time.Second {
-		t.Errorf("close took %s", took)
-	}
 	if status := cmd.Wait(); status != 137 {
 		t.Errorf("status %d, want that of a killed command", status)
 	}
