@@ -2,7 +2,6 @@ package download
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -55,7 +54,7 @@ func newClient(caCertificates []byte) (client, error) {
 	return client{http: &http.Client{
 		Transport: proxy.FromEnvironment(&http.Transport{
 			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
-			TLSClientConfig: config, ForceAttemptHTTP2: true,
+			ResponseHeaderTimeout: stallTimeout, TLSClientConfig: config, ForceAttemptHTTP2: true,
 		}),
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
 			if r.URL.Scheme != "https" {
@@ -122,30 +121,25 @@ type transfer struct {
 	// resumes lets an attempt continue the previous one. It is for files whose digest is known, and so cannot change.
 	resumes bool
 
-	written int64
+	written  int64
+	furthest int64 // that an attempt has written
+	failures int
 }
 
-// attempt makes one request, and writes its response.
-func (t *transfer) attempt(ctx context.Context) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stalled := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
-	defer stalled.Stop()
-
-	response, err := t.request(ctx)
-	if err != nil {
-		return cmp.Or(context.Cause(ctx), err)
-	}
+// receive writes the response of one attempt.
+func (t *transfer) receive(response *http.Response) error {
 	defer response.Body.Close()
 	if err := t.accept(response); err != nil {
 		return err
 	}
+	stalled := time.AfterFunc(stallTimeout, func() { response.Body.Close() })
 	size := t.written + response.ContentLength
 	n, err := io.Copy(t.to, io.LimitReader(watched{response.Body, stalled}, t.limit-t.written+1))
 	t.written += n
+	hasStalled := !stalled.Stop()
 	switch {
-	case err != nil && ctx.Err() != nil: // HTTP/2 does not report the cause.
-		return context.Cause(ctx)
+	case err != nil && hasStalled:
+		return errStalled
 	case errors.Is(err, io.ErrUnexpectedEOF) && response.ContentLength >= 0:
 		return fmt.Errorf("connection closed after %d of %d bytes", t.written, size)
 	case err == nil && t.written > t.limit:
@@ -154,20 +148,12 @@ func (t *transfer) attempt(ctx context.Context) error {
 	return err
 }
 
-func (t *transfer) request(ctx context.Context) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, t.address, nil)
-	if err != nil {
-		return nil, refused{err}
-	}
-	request.URL.User = t.user
+func (t *transfer) askForRest(request *http.Request) error {
+	request.Header.Del("Range")
 	if t.resumes && t.written > 0 {
 		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", t.written))
 	}
-	response, err := t.http.Do(request)
-	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		err = wrapped.Err // It would repeat the address.
-	}
-	return response, err
+	return nil
 }
 
 // accept prepares for the body of a response, which is either the whole file or its rest.

@@ -7,15 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"time"
+
+	"github.com/hashicorp/go-retryablehttp"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy"
-	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // This file decides which failures of a download are tried again, and what their advice is.
@@ -25,12 +26,14 @@ const (
 	patient = 6
 	// brief is the number of attempts without any connection, which rarely comes back so soon.
 	brief = 2
-	// longestWait is the longest pause that a server may ask for.
+	// longestWait limits the pause that a server asks for.
 	longestWait = time.Minute
 )
 
-// timer makes the pauses. Tests change it.
-var timer = time.After
+// backoff returns the pause before an attempt. Tests change it.
+var backoff = func(shortest, longest time.Duration, attempt int, response *http.Response) time.Duration {
+	return min(retryablehttp.DefaultBackoff(shortest, longest, attempt, response), longestWait)
+}
 
 var (
 	errNotFound = errors.New("404 Not Found")
@@ -48,32 +51,44 @@ func (e TransferError) Unwrap() error { return e.error }
 
 // complete makes attempts until one succeeds, or until no further one is worthwhile.
 func (t *transfer) complete(ctx context.Context) error {
-	var last diagnosis
-	var err error
-	var failures int
-	var furthest int64
-	after := func(pause time.Duration) <-chan time.Time { return timer(max(pause, last.wait)) }
-	for range wait.Backoff(time.Second, 16*time.Second, 2).WithTimer(after).Attempts(ctx) {
-		err = t.attempt(ctx)
-		if err == nil {
-			return nil
-		}
-		if t.resumes && t.written > furthest {
-			furthest = t.written
-			failures = 0
-		}
-		failures++
-		last = diagnose(err)
-		if failures >= last.attempts {
-			break
-		}
+	request, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, t.address, nil)
+	if err != nil {
+		return err
 	}
+	request.URL.User = t.user
+	request.SetResponseHandler(t.receive)
+	retrying := &retryablehttp.Client{
+		HTTPClient: t.http, RetryMax: math.MaxInt, CheckRetry: t.mayRetry, PrepareRetry: t.askForRest,
+		RetryWaitMin: time.Second, RetryWaitMax: 16 * time.Second, Backoff: backoff,
+		ErrorHandler: retryablehttp.PassthroughErrorHandler,
+	}
+	if _, err := retrying.Do(request); err != nil {
+		return t.explain(err)
+	}
+	return nil
+}
+
+// mayRetry counts only the failures since the file has last grown.
+func (t *transfer) mayRetry(ctx context.Context, _ *http.Response, err error) (bool, error) {
+	if err == nil || ctx.Err() != nil {
+		return false, nil
+	}
+	if t.resumes && t.written > t.furthest {
+		t.furthest = t.written
+		t.failures = 0
+	}
+	t.failures++
+	return t.failures < diagnose(err).attempts, nil
+}
+
+func (t *transfer) explain(err error) error {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		err = wrapped.Err // It would repeat the address.
+	}
+	last := diagnose(err)
 	what := "cannot download " + t.address + t.throughProxy(err)
-	if failures > 1 {
-		what += fmt.Sprintf(" in %d attempts", failures)
-	}
-	if ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
-		err = fmt.Errorf("%w, and then: %w", err, ctx.Err())
+	if t.failures > 1 {
+		what += fmt.Sprintf(" in %d attempts", t.failures)
 	}
 	err = hints.With(fmt.Errorf("%s: %w", what, err), last.hint)
 	if last.concernsFile {
@@ -98,9 +113,8 @@ func (t *transfer) throughProxy(err error) string {
 
 // diagnosis says what to do about a failure.
 type diagnosis struct {
-	attempts int           // in all
-	wait     time.Duration // the least pause before the next one
-	hint     string        // empty if the error has its own
+	attempts int    // in all
+	hint     string // empty if the error has its own
 	// concernsFile means that the transfer has worked, and that the file is missing, unacceptable or cannot be stored.
 	concernsFile bool
 }
@@ -136,24 +150,14 @@ func diagnose(err error) diagnosis {
 type statusError struct {
 	code      int
 	status    string
-	isLimited bool          // by a rate limit
-	wait      time.Duration // that the server asks for
+	isLimited bool // by a rate limit
 }
 
 func newStatusError(response *http.Response) *statusError {
 	// GitHub's API answers with 403 or 429, and with either of these headers.
-	isExhausted := response.Header.Get("X-Ratelimit-Remaining") == "0"
-	retryAfter := response.Header.Get("Retry-After")
-	e := &statusError{code: response.StatusCode, status: response.Status}
-	e.isLimited = e.code == http.StatusTooManyRequests || e.code == http.StatusForbidden && (isExhausted || retryAfter != "")
-	if seconds, err := strconv.ParseInt(retryAfter, 10, 32); err == nil {
-		e.wait = time.Duration(seconds) * time.Second
-	} else if date, err := http.ParseTime(retryAfter); err == nil {
-		e.wait = time.Until(date)
-	} else if reset, err := strconv.ParseInt(response.Header.Get("X-Ratelimit-Reset"), 10, 64); err == nil && isExhausted {
-		e.wait = time.Until(time.Unix(reset, 0))
-	}
-	return e
+	namesLimit := response.Header.Get("X-Ratelimit-Remaining") == "0" || response.Header.Get("Retry-After") != ""
+	code := response.StatusCode
+	return &statusError{code, response.Status, code == http.StatusTooManyRequests || code == http.StatusForbidden && namesLimit}
 }
 
 func (e *statusError) Error() string { return e.status }
@@ -163,21 +167,13 @@ func (e *statusError) Is(target error) bool {
 }
 
 func (e *statusError) diagnose(again string) diagnosis {
-	const limited = "the server limits the requests of your network's address; "
-	mayPass := e.isLimited || e.code == http.StatusRequestTimeout || e.code >= http.StatusInternalServerError
-	if e.wait > longestWait {
-		again = fmt.Sprintf("run the command again in %.0f minutes, or use a mirror", (e.wait + time.Minute/2).Minutes())
-	}
-	if e.isLimited {
-		again = limited + again
-	}
 	switch {
 	case e.code == http.StatusNotFound:
 		return diagnosis{attempts: 1, concernsFile: true}
-	case !mayPass:
-		return diagnosis{attempts: 1, hint: "check the URL and the credentials of any mirror, and that your network allows this download"}
-	case e.wait > longestWait:
-		return diagnosis{attempts: 1, hint: again}
+	case e.isLimited:
+		return diagnosis{attempts: patient, hint: "the server limits the requests of your network's address; " + again}
+	case e.code == http.StatusRequestTimeout, e.code >= http.StatusInternalServerError:
+		return diagnosis{attempts: patient, hint: again}
 	}
-	return diagnosis{attempts: patient, wait: e.wait, hint: again}
+	return diagnosis{attempts: 1, hint: "check the URL and the credentials of any mirror, and that your network allows this download"}
 }

@@ -23,11 +23,12 @@ const archivePath = "/1.21.1/vault_1.21.1_linux_amd64.zip"
 // skipPauses returns the pauses that the downloads of a test would have made.
 func skipPauses(t *testing.T) *[]time.Duration {
 	var pauses []time.Duration
-	timer = func(pause time.Duration) <-chan time.Time {
-		pauses = append(pauses, pause)
-		return time.After(0)
+	usual := backoff
+	backoff = func(shortest, longest time.Duration, attempt int, response *http.Response) time.Duration {
+		pauses = append(pauses, usual(shortest, longest, attempt, response))
+		return 0
 	}
-	t.Cleanup(func() { timer = time.After })
+	t.Cleanup(func() { backoff = usual })
 	return &pauses
 }
 
@@ -61,7 +62,8 @@ func TestFailuresThatPassAreTriedAgain(t *testing.T) {
 	}{
 		"503":               {respond(503), time.Second},
 		"429":               {respond(429, "Retry-After=7"), 7 * time.Second},
-		"GitHub's 403":      {respond(403, "Retry-After=60"), time.Minute},
+		"GitHub's 403":      {respond(403, "Retry-After=60"), time.Second},
+		"429 for an hour":   {respond(429, "Retry-After=3600"), time.Minute},
 		"no response":       {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, time.Second},
 		"half the response": {func(w http.ResponseWriter, _ *http.Request) { begin(w) }, time.Second},
 		"stalled": {func(w http.ResponseWriter, r *http.Request) {
@@ -132,13 +134,12 @@ func TestArchiveArrivesAlthoughEveryConnectionIsCut(t *testing.T) {
 }
 
 func TestLastFailureGetsItsOwnAdvice(t *testing.T) {
-	inAnHour := fmt.Sprint("X-Ratelimit-Reset=", time.Now().Add(time.Hour).Unix())
 	for want, c := range map[string]struct {
 		fail   http.HandlerFunc
 		pauses int
 	}{
 		"in 6 attempts: 503 Service Unavailable\n  hint: run the command again later": {respond(503), 5},
-		"your network's address; run the command again in 60 minutes":                 {respond(403, "X-Ratelimit-Remaining=0", inAnHour), 0},
+		"your network's address; run the command again later":                         {respond(403, "X-Ratelimit-Remaining=0"), 5},
 		"401 Unauthorized\n  hint: check the URL and the credentials":                 {respond(401), 0},
 		"404 Not Found": {respond(404), 0},
 	} {
