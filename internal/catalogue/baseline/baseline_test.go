@@ -190,7 +190,7 @@ func TestDecodeReadsWhatWindowsSaves(t *testing.T) {
 		}
 	}
 	damaged := bytes.Replace(saved, []byte(` "controls": [`), []byte(` "controls": ;`), 1)
-	place := fmt.Sprintf("line %d: invalid character ';'", bytes.Count(saved[:bytes.Index(saved, []byte(` "controls": [`))], []byte("\n"))+1)
+	place := fmt.Sprintf("line %d: not JSON: invalid character ';'", bytes.Count(saved[:bytes.Index(saved, []byte(` "controls": [`))], []byte("\n"))+1)
 	if _, _, err := baseline.Decode(bytes.NewReader(damaged)); err == nil || !strings.Contains(err.Error(), place) {
 		t.Errorf("%v, want %s", err, place)
 	}

@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -10,7 +11,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -123,209 +123,82 @@ func DecodeBytes(raw []byte) (*Baseline, string, error) {
 	if len(raw) > maxSize {
 		return nil, "", fmt.Errorf("read baseline: %w", text.TooLarge(maxSize))
 	}
-	doc, err := splitDocument(raw)
+	var doc documentJSON
+	if err := strictjson.Decode(raw, &doc); err != nil || doc.Schema != Schema {
+		return nil, "", fmt.Errorf("decode baseline: %w", cmp.Or(checkSchema(raw), err))
+	}
+	b, err := doc.baseline()
 	if err != nil {
-		return nil, "", err
-	}
-	b := &Baseline{}
-	var waivers []control.Waiver
-	var d strictjson.Decoder
-	for _, part := range []struct {
-		name   string
-		target any
-	}{{"profile", &b.Profile}, {"waivers", &waivers}} {
-		if doc[part.name] == nil {
-			continue
-		}
-		if err := d.Decode(doc[part.name], part.target); err != nil {
-			return nil, "", fmt.Errorf("decode baseline: %s: %w", part.name, err)
-		}
-	}
-	separateEarlierParameters(b.Profile.Parameters)
-	if doc["guide"] != nil {
-		if err := readGuide(strictjson.NewReader(doc["guide"]), &d, &b.Guide); err != nil {
-			return nil, "", fmt.Errorf("decode baseline: guide: %w", err)
-		}
-	}
-	if doc["controls"] != nil {
-		r := strictjson.NewReader(doc["controls"])
-		var refused error // an error in a control, which does not need its position
-		err := r.Array(func() error {
-			c, resources, err := readControl(r)
-			if err != nil {
-				return err
-			}
-			complete := control.ValidID(c.ID) && (c.Severity == control.Must || c.Severity == control.Should)
-			if complete {
-				if c.Resources, refused = decodeResources(c.ID, resources, &d); refused != nil {
-					return refused
-				}
-			}
-			if len(c.Resources) == 0 {
-				refused = fmt.Errorf("decode baseline: control %q is incomplete", c.ID)
-			}
-			b.Controls = append(b.Controls, c)
-			return refused
-		})
-		if refused != nil {
-			return nil, "", refused
-		}
-		if err != nil {
-			return nil, "", fmt.Errorf("decode baseline: controls: %w", err)
-		}
-	}
-	if len(b.Controls) == 0 {
-		return nil, "", errors.New("decode baseline: no controls")
-	}
-	if err := b.setWaivers(waivers); err != nil {
 		return nil, "", fmt.Errorf("decode baseline: %w", err)
 	}
 	return b, digestOf(raw), nil
 }
 
-// splitDocument returns the raw fields of a baseline. It checks the schema first, so that the error for a newer format is not about an unknown
-// field.
-func splitDocument(raw []byte) (map[string][]byte, error) {
-	doc := map[string][]byte{}
-	var schema string
-	var unknown error
-	r := strictjson.NewReader(raw)
-	err := r.Object(func(name string) (err error) {
-		switch name {
-		case "schema":
-			schema, err = r.String()
-			return err
-		case "profile", "guide", "waivers", "controls":
-		default:
-			unknown = strictjson.Unknown(name)
-		}
-		doc[name], err = r.Raw()
+// checkSchema keeps the error for another format from being about an unknown field.
+func checkSchema(raw []byte) error {
+	var header struct {
+		Schema string `json:"schema"`
+	}
+	err := strictjson.Extensible(raw, &header)
+	switch {
+	case err != nil, header.Schema == Schema:
 		return err
-	})
-	if err == nil {
-		err = r.End()
+	case strings.HasPrefix(header.Schema, "strongroom.baseline/"):
+		return fmt.Errorf("schema %s, this hostcheck supports %s: %w", header.Schema, Schema, ErrNewer)
 	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, hints.With(errors.New("decode baseline: empty or incomplete"), "copy the file again")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("decode baseline: %w", err)
-	}
-	if schema != Schema {
-		if strings.HasPrefix(schema, "strongroom.baseline/") {
-			return nil, fmt.Errorf("decode baseline: schema %s, this hostcheck supports %s: %w", schema, Schema, ErrNewer)
-		}
-		return nil, fmt.Errorf("decode baseline: schema %q, want %s", schema, Schema)
-	}
-	if unknown != nil {
-		return nil, fmt.Errorf("decode baseline: %w", unknown)
-	}
-	return doc, nil
+	return fmt.Errorf("schema %q, want %s", header.Schema, Schema)
 }
 
-// readGuide decodes a [control.Guide] item by item, which needs less memory than decoding it at once.
-func readGuide(r *strictjson.Reader, d *strictjson.Decoder, guide *control.Guide) error {
-	return r.Object(func(name string) (err error) {
-		switch name {
-		case "name":
-			guide.Name, err = r.String()
-		case "revision":
-			guide.Revision, err = r.String()
-		case "url":
-			guide.URL, err = r.String()
-		case "items":
-			err = r.Array(func() error {
-				var item control.GuideItem
-				raw, err := r.Raw()
-				if err == nil {
-					err = d.Decode(raw, &item)
-				}
-				guide.Items = append(guide.Items, item)
-				return err
-			})
-		default:
-			err = strictjson.Unknown(name)
+func (doc documentJSON) baseline() (*Baseline, error) {
+	if len(doc.Controls) == 0 {
+		return nil, errors.New("no controls")
+	}
+	b := &Baseline{Profile: doc.Profile}
+	separateEarlierParameters(b.Profile.Parameters)
+	if doc.Guide != nil {
+		b.Guide = *doc.Guide
+	}
+	for _, j := range doc.Controls {
+		c, err := j.control()
+		if err != nil {
+			return nil, err
 		}
-		return err
-	})
+		b.Controls = append(b.Controls, c)
+	}
+	return b, b.setWaivers(doc.Waivers)
 }
 
-// readControl decodes a [controlJSON] without copying its texts, which are most of a baseline. It returns the raw resources, because their
-// errors contain the ID of the control, which may follow later.
-func readControl(r *strictjson.Reader) (c control.Control, resources []byte, err error) {
-	err = r.Object(func(name string) (err error) {
-		switch name {
-		case "id":
-			c.ID, err = r.String()
-		case "family":
-			c.Family, err = r.String()
-		case "title":
-			c.Title, err = r.String()
-		case "severity":
-			var severity string
-			severity, err = r.String()
-			c.Severity = control.Severity(severity)
-		case "stage":
-			var stage []byte
-			if stage, err = r.Bytes(); err == nil {
-				err = c.Stage.UnmarshalText(stage)
-			}
-		case "guide":
-			c.Guide, err = r.Strings()
-		case "refs":
-			c.Refs, err = r.Strings()
-		case "rationale":
-			c.Rationale, err = r.String()
-		case "fix":
-			c.Fix, err = r.String()
-		case "resources":
-			resources, err = r.Raw()
-		default:
-			err = strictjson.Unknown(name)
+func (j controlJSON) control() (control.Control, error) {
+	c := control.Control{
+		ID: j.ID, Family: j.Family, Title: j.Title, Severity: j.Severity, Stage: j.Stage,
+		Guide: j.Guide, Refs: j.Refs, Rationale: j.Rationale, Fix: j.Fix,
+	}
+	hasSeverity := c.Severity == control.Must || c.Severity == control.Should
+	if !control.ValidID(c.ID) || !hasSeverity || len(j.Resources) == 0 {
+		return c, fmt.Errorf("control %q is incomplete", c.ID)
+	}
+	for _, stated := range j.Resources {
+		r, err := stated.resource()
+		if err != nil {
+			return c, fmt.Errorf("control %s: %w", c.ID, err)
 		}
-		return err
-	})
-	return c, resources, err
+		c.Resources = append(c.Resources, r)
+	}
+	return c, nil
 }
 
-// decodeResources decodes the [resourceJSON] list of a control.
-func decodeResources(id string, raw []byte, d *strictjson.Decoder) (out []control.Resource, err error) {
-	if raw == nil {
-		return nil, nil
+func (j resourceJSON) resource() (control.Resource, error) {
+	r, ok := resource.New(j.Kind)
+	if !ok {
+		return nil, fmt.Errorf("unsupported kind %q: %w", j.Kind, ErrNewer)
 	}
-	r := strictjson.NewReader(raw)
-	var refused error
-	err = r.Array(func() error {
-		var kind string
-		var fields []byte
-		if err := r.Object(func(name string) (err error) {
-			switch name {
-			case "kind":
-				kind, err = r.String()
-			case "fields":
-				fields, err = r.Raw()
-			default:
-				err = strictjson.Unknown(name)
-			}
-			return err
-		}); err != nil {
-			return err
-		}
-		res, ok := resource.New(kind)
-		if !ok {
-			refused = fmt.Errorf("control %s: unsupported kind %q: %w", id, kind, ErrNewer)
-		} else if err := d.Decode(fields, res); err != nil {
-			refused = fmt.Errorf("control %s: decode %s: %w", id, kind, err)
-		} else if err := res.Validate(); err != nil {
-			refused = fmt.Errorf("control %s: invalid %s: %w", id, kind, err)
-		}
-		out = append(out, res)
-		return refused
-	})
-	if refused == nil && err != nil {
-		refused = fmt.Errorf("decode baseline: resources of control %q: %w", id, err)
+	if err := strictjson.Decode(j.Fields, r); err != nil {
+		return nil, fmt.Errorf("the fields of %s: %w", j.Kind, err)
 	}
-	return out, refused
+	if err := r.Validate(); err != nil {
+		return nil, fmt.Errorf("invalid %s: %w", j.Kind, err)
+	}
+	return r, nil
 }
 
 // ErrNewer reports that the baseline requires a newer version of this program.

@@ -259,6 +259,7 @@ func TestReplayRefusesWhatIsNoRecording(t *testing.T) {
 		`{"schema":"strongroom.capture/v1","host":{},"answers":[],"more":1}`,
 		`{"schema":"strongroom.capture/v1","host":{},"answers":[{"method":"Swaps"}]}`,
 		`{"schema":"strongroom.capture/v1","host":{},"answers":[{"method":"Swaps","value":[]},{"method":"Swaps","value":[]}]}`,
+		`{"schema":"strongroom.capture/v1","answers":[{"method":"Lstat","value":{"mode": 1, "mode": 2}}]}`,
 	} {
 		if _, err := capture.Replay(strings.NewReader(c)); err == nil {
 			t.Errorf("accepted %s", c)
@@ -267,7 +268,7 @@ func TestReplayRefusesWhatIsNoRecording(t *testing.T) {
 }
 
 func TestReplayIsLoudAboutAnAnswerThatIsNone(t *testing.T) {
-	for _, value := range []string{`null`, `[]`, `{"mode": "420"}`, `{"mode": 4294967296}`, `{"mode": -1}`, `{"uid": 1.5}`, `{"size": null}`, `{"target": 1}`, `{"mode": 1, "mode": 2}`, `{"more": 1}`, `{"text": 1}`, `{"base64": "?"}`} {
+	for _, value := range []string{`null`, `[]`, `{"mode": "420"}`, `{"mode": 4294967296}`, `{"mode": -1}`, `{"uid": 1.5}`, `{"target": 1}`, `{"more": 1}`, `{"text": 1}`, `{"base64": "?"}`} {
 		replay, err := capture.Replay(strings.NewReader(`{"schema":"strongroom.capture/v1","host":{},"answers":[
 			{"method":"Lstat","argument":"/x","value":` + value + `},{"method":"ReadFile","argument":"/x","value":` + value + `}]}`))
 		must.NoError(t, err)

@@ -2,11 +2,9 @@ package capture
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"strconv"
 	"sync"
 
@@ -21,7 +19,7 @@ import (
 // Recording is a host that returns what a Recorder recorded. It is safe for concurrent use.
 type Recording struct {
 	about   Machine
-	results map[call]recordedResult
+	results map[call]result
 
 	// Large values that many checks need are decoded once.
 	mounts func() ([]host.Mount, error)
@@ -31,12 +29,6 @@ type Recording struct {
 }
 
 var _ host.Host = (*Recording)(nil)
-
-// recordedResult has a value or an error. Values are decoded on use: most runs need only some of them.
-type recordedResult struct {
-	value []byte
-	err   *recordedError
-}
 
 // MaxSize is the size of the largest recording. That of a node has about 1 MiB, but it grows with processes, files and firewall sets.
 const MaxSize = 256 << 20
@@ -50,208 +42,82 @@ func Replay(r io.Reader) (*Recording, error) {
 	return ReplayBytes(raw)
 }
 
-// ReplayBytes is Replay for bytes in memory, which must not be modified afterwards.
+// ReplayBytes is Replay for bytes in memory.
 func ReplayBytes(raw []byte) (*Recording, error) {
-	const usualResult = 400 // bytes, to size the map
-	out := &Recording{results: make(map[call]recordedResult, len(raw)/usualResult), unit: map[string]func() (host.Unit, error){}}
-	out.mounts = sync.OnceValues(func() ([]host.Mount, error) { return replayed[[]host.Mount](out, "Mounts", "") })
-	out.units = sync.OnceValues(func() ([]host.UnitStatus, error) { return replayed[[]host.UnitStatus](out, "Units", "") })
-	var schema, method string
-	var err error
-	r := strictjson.NewReader(raw)
-	if err = r.Object(func(name string) error {
-		switch name {
-		case "schema":
-			schema, err = r.String()
-			return err
-		case "host":
-			return decodeNext(r, &out.about)
-		case "answers":
-			return r.Array(func() error {
-				c, result, err := readResult(r)
-				if err != nil {
-					return err
-				}
-				// Results are sorted by method: the calls share the strings of the few names.
-				if c.Method == method {
-					c.Method = method
-				}
-				method = c.Method
-				if _, ok := out.results[c]; ok {
-					return fmt.Errorf("duplicate result of %s", c)
-				}
-				out.results[c] = result
-				return nil
-			})
-		}
-		return strictjson.Unknown(name)
-	}); err == nil {
-		err = r.End()
-	}
-	if err == nil && schema != Schema {
-		err = fmt.Errorf("schema %q, not %q", schema, Schema)
-	}
-	if err != nil {
+	var doc document
+	if err := strictjson.Decode(raw, &doc); err != nil {
 		return nil, errBadCapture(err)
 	}
+	if doc.Schema != Schema {
+		return nil, errBadCapture(fmt.Errorf("schema %q, not %q", doc.Schema, Schema))
+	}
+	out := &Recording{about: doc.Host, results: make(map[call]result, len(doc.Answers)), unit: map[string]func() (host.Unit, error){}}
+	out.mounts = sync.OnceValues(func() ([]host.Mount, error) { return replayed[[]host.Mount](out, "Mounts", "") })
+	out.units = sync.OnceValues(func() ([]host.UnitStatus, error) { return replayed[[]host.UnitStatus](out, "Units", "") })
+	for _, answer := range doc.Answers {
+		if (answer.Error == nil) == (answer.Value == nil) {
+			return nil, errBadCapture(fmt.Errorf("%s needs either value or error", answer.call))
+		}
+		if _, isRepeated := out.results[answer.call]; isRepeated {
+			return nil, errBadCapture(fmt.Errorf("duplicate result of %s", answer.call))
+		}
+		out.results[answer.call] = answer
+	}
 	return out, nil
-}
-
-// readResult decodes a [result].
-func readResult(r *strictjson.Reader) (c call, out recordedResult, err error) {
-	err = r.Object(func(name string) (err error) {
-		switch name {
-		case "method":
-			c.Method, err = r.String()
-		case "argument":
-			c.Argument, err = r.String()
-		case "value":
-			out.value, err = r.Raw()
-		case "error":
-			out.err, err = readError(r)
-		default:
-			err = strictjson.Unknown(name)
-		}
-		return err
-	})
-	if err == nil && (out.err == nil) == (out.value == nil) {
-		err = fmt.Errorf("%s needs either value or error", c)
-	}
-	return c, out, err
-}
-
-// readError decodes a [recordedError].
-func readError(r *strictjson.Reader) (*recordedError, error) {
-	out := &recordedError{}
-	return out, r.Object(func(name string) (err error) {
-		switch name {
-		case "kind":
-			out.Kind, err = r.String()
-		case "text":
-			out.Text, err = r.String()
-		default:
-			err = strictjson.Unknown(name)
-		}
-		return err
-	})
-}
-
-func decodeNext(r *strictjson.Reader, target any) error {
-	raw, err := r.Raw()
-	if err != nil {
-		return err
-	}
-	var d strictjson.Decoder
-	return d.Decode(raw, target)
 }
 
 // About describes the recorded machine.
 func (r *Recording) About() Machine { return r.about }
 
-// result returns the recorded value or error.
-func (r *Recording) result(c call) ([]byte, error) {
-	recorded, ok := r.results[c]
-	if !ok {
-		return nil, fmt.Errorf("%s: %w", c, host.ErrNotRecorded)
-	}
-	if recorded.err != nil {
-		return nil, recorded.err
-	}
-	return recorded.value, nil
+// replayed ignores the fields that only another release records.
+func replayed[T any](r *Recording, method, argument string) (T, error) {
+	return decoded[T](r, call{method, argument}, strictjson.Extensible)
 }
 
-func replayed[T any](r *Recording, method, argument string) (T, error) {
+// replayedExactly is for values that would pass for an empty file or unit if a field were ignored.
+func replayedExactly[T any](r *Recording, method, argument string) (T, error) {
+	return decoded[T](r, call{method, argument}, func(raw []byte, target any) error {
+		if string(raw) == "null" {
+			return errors.New("unexpected null")
+		}
+		return strictjson.Decode(raw, target)
+	})
+}
+
+// decoded decodes a value on its use, because most runs need only some of them.
+func decoded[T any](r *Recording, c call, decode func([]byte, any) error) (T, error) {
 	var value, zero T
-	c := call{method, argument}
-	raw, err := r.result(c)
-	if err != nil {
-		return zero, err
+	recorded, ok := r.results[c]
+	if !ok {
+		return zero, fmt.Errorf("%s: %w", c, host.ErrNotRecorded)
 	}
-	if err := json.Unmarshal(raw, &value); err != nil {
+	if recorded.Error != nil {
+		return zero, recorded.Error
+	}
+	if err := decode(recorded.Value, &value); err != nil {
 		return zero, errBadCapture(fmt.Errorf("%s: %w", c, err))
 	}
 	return value, nil
 }
 
-// ReadFile implements [host.Host]. It decodes a [fileContent].
-func (r *Recording) ReadFile(path string) (content []byte, err error) {
-	c := call{"ReadFile", path}
-	raw, err := r.result(c)
-	if err != nil {
-		return nil, err
+// ReadFile implements [host.Host].
+func (r *Recording) ReadFile(path string) ([]byte, error) {
+	content, err := replayedExactly[fileContent](r, "ReadFile", path)
+	if content.Text != nil {
+		return []byte(*content.Text), err
 	}
-	reader := strictjson.NewReader(raw)
-	if err := reader.Object(func(name string) (err error) {
-		switch name {
-		case "text":
-			content, err = reader.Bytes()
-		case "base64":
-			// encoding/json would copy the text twice.
-			if content, err = reader.Bytes(); err == nil {
-				var n int
-				n, err = base64.StdEncoding.Decode(content, content)
-				content = content[:n]
-			}
-		default:
-			err = strictjson.Unknown(name)
-		}
-		return err
-	}); err != nil {
-		return nil, errBadCapture(fmt.Errorf("%s: %w", c, err))
-	}
-	return content, nil
-}
-
-// fileInfo decodes a [FileInfo] without reflection, since two in three results are one.
-func (r *Recording) fileInfo(c call) (info host.FileInfo, err error) {
-	raw, err := r.result(c)
-	if err != nil {
-		return host.FileInfo{}, err
-	}
-	reader := strictjson.NewReader(raw)
-	if err := reader.Object(func(name string) (err error) {
-		switch name {
-		case "mode":
-			var mode uint32
-			mode, err = readUint32(reader)
-			info.Mode = fs.FileMode(mode)
-		case "uid":
-			info.UID, err = readUint32(reader)
-		case "gid":
-			info.GID, err = readUint32(reader)
-		case "size":
-			var number []byte
-			if number, err = reader.Raw(); err == nil {
-				info.Size, err = strconv.ParseInt(string(number), 10, 64)
-			}
-		case "target":
-			info.Target, err = reader.String()
-		default:
-			err = strictjson.Unknown(name)
-		}
-		return err
-	}); err != nil {
-		return host.FileInfo{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
-	}
-	return info, nil
-}
-
-func readUint32(r *strictjson.Reader) (uint32, error) {
-	number, err := r.Raw()
-	if err != nil {
-		return 0, err
-	}
-	n, err := strconv.ParseUint(string(number), 10, 32)
-	return uint32(n), err
+	return content.Base64, err
 }
 
 // Lstat implements [host.Host].
 func (r *Recording) Lstat(path string) (host.FileInfo, error) {
-	return r.fileInfo(call{"Lstat", path})
+	return replayedExactly[host.FileInfo](r, "Lstat", path)
 }
 
 // Stat implements [host.Host].
-func (r *Recording) Stat(path string) (host.FileInfo, error) { return r.fileInfo(call{"Stat", path}) }
+func (r *Recording) Stat(path string) (host.FileInfo, error) {
+	return replayedExactly[host.FileInfo](r, "Stat", path)
+}
 
 // ReadDir implements [host.Host].
 func (r *Recording) ReadDir(path string) ([]string, error) {
@@ -289,40 +155,11 @@ func (r *Recording) Unit(_ context.Context, name string) (host.Unit, error) {
 	r.mu.Lock()
 	read := r.unit[name]
 	if read == nil {
-		read = sync.OnceValues(func() (host.Unit, error) { return r.readUnit(call{"Unit", name}) })
+		read = sync.OnceValues(func() (host.Unit, error) { return replayedExactly[host.Unit](r, "Unit", name) })
 		r.unit[name] = read
 	}
 	r.mu.Unlock()
 	return read()
-}
-
-// readUnit decodes a unit. encoding/json would grow the map of some 450 properties six times.
-func (r *Recording) readUnit(c call) (u host.Unit, err error) {
-	raw, err := r.result(c)
-	if err != nil {
-		return host.Unit{}, err
-	}
-	reader := strictjson.NewReader(raw)
-	if err := reader.Object(func(name string) (err error) {
-		switch name {
-		case "name":
-			u.Name, err = reader.String()
-		case "load_state":
-			u.LoadState, err = reader.String()
-		case "active_state":
-			u.ActiveState, err = reader.String()
-		case "unit_file_state":
-			u.UnitFileState, err = reader.String()
-		case "properties":
-			u.Properties, err = reader.StringMap()
-		default:
-			err = strictjson.Unknown(name)
-		}
-		return err
-	}); err != nil {
-		return host.Unit{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
-	}
-	return u, nil
 }
 
 // UnitStatus implements [host.Host].
