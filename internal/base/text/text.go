@@ -3,16 +3,19 @@ package text
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	encodings "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
+
+const saveAsUTF8 = "save the file as UTF-8"
 
 // LineError is an error at a line of a text.
 type LineError struct {
@@ -22,18 +25,15 @@ type LineError struct {
 
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Problem) }
 
-// UTF8 returns a text file as UTF-8 without a byte-order mark and with \n as line break. It reads UTF-8 and UTF-16, which Windows saves; a
-// legacy code page is a [LineError], because the file does not say which one it is.
+// UTF8 returns a text file as UTF-8 without a byte-order mark and with \n as line break. It reads UTF-8, and UTF-16 with a
+// byte-order mark, which Windows saves. A legacy code page is a [LineError], because the file does not name it.
 func UTF8(b []byte) ([]byte, error) {
 	b, err := decode(b)
 	if err != nil {
 		return nil, err
 	}
-	if at := bytes.IndexByte(b, 0); at >= 0 {
-		return nil, &LineError{line(b, at), "NUL byte: this is not a text file"}
-	}
 	if at := invalid(b); at >= 0 {
-		return nil, hints.With(&LineError{line(b, at), "the text is not UTF-8"}, "save the file as UTF-8")
+		return nil, hints.With(&LineError{line(b, at), "the text is not UTF-8"}, saveAsUTF8)
 	}
 	switch {
 	case bytes.Contains(b, []byte("\r\n")):
@@ -41,7 +41,7 @@ func UTF8(b []byte) ([]byte, error) {
 	case bytes.IndexByte(b, '\r') >= 0 && bytes.IndexByte(b, '\n') < 0: // Excel on macOS
 		return bytes.ReplaceAll(b, []byte("\r"), []byte("\n")), nil
 	}
-	return b, nil // without a copy: baselines and reports are large
+	return b, nil
 }
 
 // Line returns a secret or another value that is the only line of a file, without the line break and blank lines around it. Blanks in the line are
@@ -65,45 +65,18 @@ func Line(b []byte) ([]byte, error) {
 	return value, nil
 }
 
-// decode removes a byte-order mark and converts UTF-16 to UTF-8.
+// decode removes a byte-order mark, and converts the UTF-16 that it announces to UTF-8.
 func decode(b []byte) ([]byte, error) {
-	switch {
-	case bytes.HasPrefix(b, []byte("\xef\xbb\xbf")):
-		return b[3:], nil
-	case bytes.HasPrefix(b, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(b, []byte("\x00\x00\xfe\xff")):
-		return nil, hints.With(errors.New("the text is UTF-32"), "save the file as UTF-8")
-	case bytes.HasPrefix(b, []byte("\xff\xfe")):
-		return fromUTF16(b[2:], binary.LittleEndian)
-	case bytes.HasPrefix(b, []byte("\xfe\xff")):
-		return fromUTF16(b[2:], binary.BigEndian)
-	// Without a byte-order mark: text begins with a character of ASCII, whose other byte is 0.
-	case len(b) > 1 && b[0] != 0 && b[1] == 0:
-		return fromUTF16(b, binary.LittleEndian)
-	case len(b) > 1 && b[0] == 0 && b[1] != 0:
-		return fromUTF16(b, binary.BigEndian)
+	decoded, _, err := transform.Bytes(encodings.BOMOverride(transform.Nop), b)
+	replacement := []byte(string(utf8.RuneError))
+	hasLostCharacters := bytes.Contains(decoded, replacement) && !bytes.Contains(b, replacement)
+	if err != nil || hasLostCharacters {
+		return nil, hints.With(errors.New("the text is UTF-16 and damaged"), saveAsUTF8)
 	}
-	return b, nil
-}
-
-func fromUTF16(b []byte, order binary.ByteOrder) ([]byte, error) {
-	damaged := hints.With(errors.New("the text is UTF-16 and damaged"), "save the file as UTF-8")
-	if len(b)%2 != 0 {
-		return nil, damaged
+	if at := bytes.IndexByte(decoded, 0); at >= 0 {
+		return nil, hints.With(&LineError{line(decoded, at), "NUL byte: this is not a text file"}, saveAsUTF8)
 	}
-	out := make([]byte, 0, len(b)/2)
-	for i := 0; i < len(b); i += 2 {
-		r := rune(order.Uint16(b[i:]))
-		if utf16.IsSurrogate(r) {
-			if i += 2; i == len(b) {
-				return nil, damaged
-			}
-			if r = utf16.DecodeRune(r, rune(order.Uint16(b[i:]))); r == utf8.RuneError {
-				return nil, damaged
-			}
-		}
-		out = utf8.AppendRune(out, r)
-	}
-	return out, nil
+	return decoded, nil
 }
 
 // invalid returns the position of the first byte that is not UTF-8, or -1.

@@ -22,14 +22,12 @@ func TestUTF8(t *testing.T) {
 	const want = "region = \"Zürich 🏔\"\n\n# done\n"
 	windows := strings.ReplaceAll(want, "\n", "\r\n")
 	for name, saved := range map[string]string{
-		"as it is":                      want,
-		"CRLF":                          windows,
-		"CR":                            strings.ReplaceAll(want, "\n", "\r"),
-		"byte-order mark":               "\xef\xbb\xbf" + windows,
-		"UTF-16 little endian":          "\xff\xfe" + utf16Of(windows, binary.LittleEndian),
-		"UTF-16 big endian":             "\xfe\xff" + utf16Of(windows, binary.BigEndian),
-		"UTF-16 little endian, no mark": utf16Of(want, binary.LittleEndian),
-		"UTF-16 big endian, no mark":    utf16Of(want, binary.BigEndian),
+		"as it is":             want,
+		"CRLF":                 windows,
+		"CR":                   strings.ReplaceAll(want, "\n", "\r"),
+		"byte-order mark":      "\xef\xbb\xbf" + windows,
+		"UTF-16 little endian": "\xff\xfe" + utf16Of(windows, binary.LittleEndian),
+		"UTF-16 big endian":    "\xfe\xff" + utf16Of(windows, binary.BigEndian),
 	} {
 		if got, err := UTF8([]byte(saved)); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", name, got, err)
@@ -43,11 +41,11 @@ func TestUTF8(t *testing.T) {
 func TestUTF8Refuses(t *testing.T) {
 	for saved, want := range map[string]string{
 		"a = 1\nregion = \"Z\xfcrich\"\n": "line 2: the text is not UTF-8\n  hint: save the file as UTF-8",
-		"a\nb\nc\x00":                     "line 3: NUL byte: this is not a text file",
+		"a\nb\nc\x00":                     "line 3: NUL byte: this is not a text file\n  hint: save the file as UTF-8",
 		"\xff\xfea":                       "the text is UTF-16 and damaged\n  hint: save the file as UTF-8",
 		"\xff\xfe\x00\xd8a\x00":           "the text is UTF-16 and damaged\n  hint: save the file as UTF-8",
 		"\xff\xfe\x00\xd8":                "the text is UTF-16 and damaged\n  hint: save the file as UTF-8",
-		"\xff\xfe\x00\x00a\x00\x00\x00":   "the text is UTF-32\n  hint: save the file as UTF-8",
+		"\xff\xfe\x00\x00a\x00\x00\x00":   "line 1: NUL byte: this is not a text file\n  hint: save the file as UTF-8",
 	} {
 		if got, err := UTF8([]byte(saved)); err == nil || err.Error() != want {
 			t.Errorf("%q: %q, %v; want %s", saved, got, err, want)
@@ -86,8 +84,14 @@ func TestLine(t *testing.T) {
 			t.Errorf("%q: %q, %v", saved, got, err)
 		}
 	}
-	if got, err := Line([]byte("user\nsecret\n")); err == nil || strings.Contains(err.Error(), "secret") {
-		t.Errorf("two lines: %q, %v", got, err)
+	for name, saved := range map[string]string{
+		"two lines":             "user\nsecret\n",
+		"UTF-16 without a mark": utf16Of("secret", binary.LittleEndian),
+		"damaged UTF-16":        "\xff\xfe" + utf16Of("secret", binary.LittleEndian) + "\x00\xd8",
+	} {
+		if got, err := Line([]byte(saved)); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
 	}
 }
 
@@ -103,7 +107,7 @@ func TestEveryEncodingIsTheSameText(t *testing.T) {
 		want := string(text)
 		for _, saved := range []string{
 			want, strings.ReplaceAll(want, "\n", "\r\n"), "\xef\xbb\xbf" + want,
-			"\xff\xfe" + utf16Of(want, binary.LittleEndian), "\xfe\xff" + utf16Of(want, binary.BigEndian), utf16Of(want, binary.LittleEndian),
+			"\xff\xfe" + utf16Of(want, binary.LittleEndian), "\xfe\xff" + utf16Of(want, binary.BigEndian),
 		} {
 			if got, err := UTF8([]byte(saved)); err != nil || string(got) != want {
 				t.Fatalf("%q saved as %q: %q, %v", want, saved, got, err)
