@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 )
@@ -101,7 +101,7 @@ func printEnvironment(w io.Writer, format string, variables []string) error {
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
 		set[name] = value
-		fmt.Fprintf(&script, "export %s=%s\n", name, clusterdir.Quote(value))
+		fmt.Fprintf(&script, "export %s=%s\n", name, hints.Quote(value))
 	}
 	if format == commandline.JSON {
 		return commandline.WriteJSON(w, map[string]any{"unset": unset, "set": set})

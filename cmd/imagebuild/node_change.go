@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
@@ -56,7 +56,7 @@ func (f *changeFlags) json() bool {
 func (f *changeFlags) runner(c *cobra.Command) nodeops.Runner {
 	r := nodeops.NewRunner(f.wait, func(line string) { printErrLine(c, line) })
 	if cluster := clusterOf(c); cluster.isNamed {
-		r.Directory = clusterdir.Quote(string(cluster.dir))
+		r.Directory = hints.Quote(string(cluster.dir))
 	}
 	return r
 }

@@ -224,7 +224,7 @@ func describeSaved(result restore.Result, dir clusterdir.Directory, identity str
 	words = append(words, "--replace-cluster", cmp.Or(page.Printable(result.ClusterID), "ID"))
 	return "saved: the overwritten state is in " + result.Saved.Archive + "\n" +
 		"to return to it, put a root token of the restored cluster into VAULT_TOKEN, and run\n" +
-		"  imagebuild snapshot restore " + clusterdir.Quote(words...) + "\n"
+		"  imagebuild snapshot restore " + hints.Quote(words...) + "\n"
 }
 
 // options reads the files of the flags, and finds the cluster.

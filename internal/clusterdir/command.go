@@ -43,7 +43,7 @@ func (r *Run) Execute(ctx context.Context, c Command) error {
 	inherited := variables.WithoutVault(os.Environ())
 
 	name := filepath.Base(cmp.Or(c.Program, "imagebuild"))
-	line := Quote(append([]string{name}, c.Arguments...)...)
+	line := hints.Quote(append([]string{name}, c.Arguments...)...)
 	if c.Result == nil {
 		r.Say("$ " + line)
 		r.Progress.Show(progress.State{Detail: "running " + line})
@@ -71,6 +71,3 @@ func (r *Run) Login(ctx context.Context, role string) (*Login, error) {
 	}
 	return r.Access.Login(ctx, v, role)
 }
-
-// Quote is [hints.Quote].
-func Quote(words ...string) string { return hints.Quote(words...) }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Directory is the path of the directory that describes one cluster. Everything in it except [OutDir] can be committed.
@@ -58,7 +59,7 @@ func (d Directory) Path(name string) string {
 
 // Command returns a command line for a message, such as "imagebuild up prod --update". The verb may have several words.
 func (d Directory) Command(verb string, flags ...string) string {
-	return "imagebuild " + verb + " " + Quote(append([]string{string(d)}, flags...)...)
+	return "imagebuild " + verb + " " + hints.Quote(append([]string{string(d)}, flags...)...)
 }
 
 // Is reports whether a path is the directory of a cluster. One of two files suffices, so that a directory which has lost

@@ -55,7 +55,7 @@ func Harden(ctx context.Context, machine Machine, spec Spec, check func(report [
 	err := s.run(ctx, check)
 	if s.dir != "" {
 		// Clean up even if ctx is cancelled.
-		if _, cleanup := machine.Run(context.WithoutCancel(ctx), "rm -rf -- "+Quote(s.dir), &output{log: s.Log}); cleanup != nil && err == nil {
+		if _, cleanup := machine.Run(context.WithoutCancel(ctx), "rm -rf -- "+hints.Quote(s.dir), &output{log: s.Log}); cleanup != nil && err == nil {
 			err = fmt.Errorf("cannot remove %s from the machine: %w", s.dir, cleanup)
 		}
 	}
@@ -117,10 +117,10 @@ func (s *session) inspectPrograms() error {
 func (s *session) probe(ctx context.Context) error {
 	folders := `/var/tmp /tmp "$HOME"`
 	if s.Folder != "" {
-		folders = Quote(s.Folder)
+		folders = hints.Quote(s.Folder)
 	}
 	out := &output{log: s.Log}
-	status, err := s.machine.Run(ctx, fmt.Sprintf(`sh -c %s`, Quote(`umask 077; echo "strongroom: user=$(id -un)"; echo "strongroom: uid=$(id -u)"
+	status, err := s.machine.Run(ctx, fmt.Sprintf(`sh -c %s`, hints.Quote(`umask 077; echo "strongroom: user=$(id -un)"; echo "strongroom: uid=$(id -u)"
 for folder in `+folders+`; do
 	dir=$(mktemp -d "$folder/strongroom.XXXXXXXXXX" 2>/dev/null) && echo "strongroom: dir=$dir" && exit 0
 done
@@ -214,7 +214,7 @@ func (s *session) plan(d distribution.Distribution) error {
 		"ACCOUNTS":      strings.Join(s.Accounts, " "),
 		"PROFILES":      strings.Join(profiles, " "),
 		"ARGUMENTS":     strings.Join(arguments, " "),
-		"BOOT_COMMAND":  quoteAll(boot),
+		"BOOT_COMMAND":  hints.Quote(boot...),
 		"IMAGE_ID":      s.Name,
 		"IMAGE_VERSION": s.Version,
 		"BUILD_USER":    s.user,

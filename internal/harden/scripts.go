@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 //go:embed scripts
@@ -17,7 +19,7 @@ func script(name string, values map[string]string) []byte {
 	var out strings.Builder
 	out.WriteString("#!/bin/sh\n")
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		fmt.Fprintf(&out, "%s=%s\n", key, Quote(values[key]))
+		fmt.Fprintf(&out, "%s=%s\n", key, hints.Quote(values[key]))
 	}
 	for _, part := range []string{"lib.sh", name + ".sh"} {
 		text, err := scripts.ReadFile("scripts/" + part)
@@ -28,16 +30,4 @@ func script(name string, values map[string]string) []byte {
 		out.Write(text)
 	}
 	return []byte(out.String())
-}
-
-// Quote quotes a text for the shell.
-func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
-// quoteAll returns a command line.
-func quoteAll(argv []string) string {
-	var out []string
-	for _, a := range argv {
-		out = append(out, Quote(a))
-	}
-	return strings.Join(out, " ")
 }

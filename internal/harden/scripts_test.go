@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // values are what a plan fills in, with words that a shell could stumble over.
 var values = map[string]string{
 	"FAMILY": "debian", "NEEDED": "nftables chrony", "UNWANTED": "openssh-server sudo", "ACCOUNTS": "vault", "PROFILES": "/usr/lib/strongroom/apparmor/a.profile",
-	"ARGUMENTS": "lockdown=integrity console=ttyS0,115200", "BOOT_COMMAND": quoteAll([]string{"grubby", "--args=a b", "it's"}), "IMAGE_ID": "strongroom", "IMAGE_VERSION": "1.4.0",
+	"ARGUMENTS": "lockdown=integrity console=ttyS0,115200", "BOOT_COMMAND": hints.Quote("grubby", "--args=a b", "it's"), "IMAGE_ID": "strongroom", "IMAGE_VERSION": "1.4.0",
 	"BUILD_USER": "o'brien", "ARMED": armedDir, "NEED_KIB": "1024", "NOW_SHA256": "0", "LATE_SHA256": "0",
 }
 

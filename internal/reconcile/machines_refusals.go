@@ -105,7 +105,7 @@ func (p *machinePlanner) blockUnknownMembers() {
 		}
 		p.block(hints.With(fmt.Errorf("no machine block describes the member at %s", member.Host),
 			"pull the directory, or restore its block and its address in "+p.listing.File+"; if the machine is gone for good, run "+
-				clusterdir.Quote("vault", "operator", "raft", "remove-peer", member.NodeID)))
+				hints.Quote("vault", "operator", "raft", "remove-peer", member.NodeID)))
 	}
 }
 
@@ -120,5 +120,5 @@ func (p *machinePlanner) checkAllAreNamed(earlier []platform.Machine) error {
 		flags = append(flags, "--replace-machine", m.Name)
 	}
 	return hints.With(fmt.Errorf("%s may still exist, and may hold newer data than the archive", listMachines(unnamed)),
-		"bring the cluster back with "+p.Dir.Command("up")+"; if that data is lost, add "+clusterdir.Quote(flags...))
+		"bring the cluster back with "+p.Dir.Command("up")+"; if that data is lost, add "+hints.Quote(flags...))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/credential"
@@ -19,7 +20,7 @@ import (
 
 func (u *up) runner() nodeops.Runner {
 	r := nodeops.NewRunner(u.Options.Timeout, u.Say)
-	r.Directory = clusterdir.Quote(string(u.Dir))
+	r.Directory = hints.Quote(string(u.Dir))
 	return r
 }
 

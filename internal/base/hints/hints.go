@@ -3,9 +3,10 @@ package hints
 
 import (
 	"fmt"
-	"regexp"
 	"runtime"
 	"strings"
+
+	"al.essio.dev/pkg/shellescape"
 )
 
 // mark stands before each hint. The hint is part of the error's text and not a method, because errors are wrapped and
@@ -60,16 +61,5 @@ func NeedsLinux(what string) error {
 		"run it in a Linux container or a CI job: see imagebuild help ci")
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
 // Quote returns words as a command line of a POSIX shell.
-func Quote(words ...string) string {
-	var quoted []string
-	for _, word := range words {
-		if !plainWord.MatchString(word) {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		quoted = append(quoted, word)
-	}
-	return strings.Join(quoted, " ")
-}
+func Quote(words ...string) string { return shellescape.QuoteCommand(words) }

@@ -33,7 +33,7 @@ func (r *run) profile(s *Server, label string) []string {
 	}
 	plugins, library := s.Setting("plugin_directory"), s.Setting("seal.pkcs11.lib")
 	for _, file := range slices.Concat(reads, writes, []string{s.Binary, plugins, library}) {
-		if file != "" && !plainWord().MatchString(strings.TrimSuffix(file, "*")) || s.Container != "" {
+		if file != "" && !isPlainWord(strings.TrimSuffix(file, "*")) || s.Container != "" {
 			return []string{"# write a profile: aa-genprof " + quote(s.Binary)}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/strongroom/strongroom/internal/base/lazy"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // A fix is a shell script. Its commands can be pasted as they are, also twice, and what only a person can decide is a
@@ -71,7 +71,7 @@ func (r *run) readOnly(file string) bool {
 
 // write returns the command that writes a file. Unlike a here-document it works with an indentation, as in a report.
 func write(file string, lines ...string) string {
-	return `printf '%s\n' '` + strings.ReplaceAll(strings.Join(lines, "\n"), "'", `'\''`) + "' > " + quote(file)
+	return `printf '%s\n' ` + hints.Quote(strings.Join(lines, "\n")) + " > " + quote(file)
 }
 
 // restart says how to restart a server.
@@ -113,18 +113,17 @@ func (s *Server) configFiles() []string {
 	return out
 }
 
-var plainWord = lazy.Regexp(`^[\w@%+=:,./-]+$`)
+// isPlainWord reports whether a shell needs no quotes for a text.
+func isPlainWord(text string) bool { return hints.Quote(text) == text }
 
 // quote returns names of files or units as words of a shell. The server's account may have chosen them: no character may have another meaning, and none may
 // end a comment.
 func quote(names ...string) string {
 	words := make([]string, len(names))
 	for i, name := range names {
-		if words[i] = name; !plainWord().MatchString(name) {
-			words[i] = "'" + strings.ReplaceAll(oneLine(name), "'", `'\''`) + "'"
-		}
+		words[i] = oneLine(name)
 	}
-	return strings.Join(words, " ")
+	return hints.Quote(words...)
 }
 
 // oneLine replaces control characters.

@@ -59,7 +59,7 @@ func TestFixesOfTheConfiguration(t *testing.T) {
 func TestFixesQuoteNames(t *testing.T) {
 	const (
 		hostile = "x'; reboot #\nreboot\nEOF\nreboot $(reboot)"
-		word    = `x'\''; reboot #?reboot?EOF?reboot $(reboot)`
+		word    = `x'"'"'; reboot #?reboot?EOF?reboot $(reboot)`
 		inHCL   = `x'; reboot #\nreboot\nEOF\nreboot $(reboot)`
 	)
 	storedIn := func(dir string) func(*machine) {

@@ -22,12 +22,12 @@ func FuzzQuote(f *testing.F) {
 		if strings.ContainsFunc(word, unicode.IsControl) {
 			t.Fatalf("%q has a control character", word)
 		}
-		if plainWord().MatchString(word) {
+		if isPlainWord(word) {
 			return
 		}
 		inside, ok := strings.CutPrefix(word, "'")
 		inside, end := strings.CutSuffix(inside, "'")
-		if !ok || !end || strings.Contains(strings.ReplaceAll(inside, `'\''`, ""), "'") {
+		if !ok || !end || strings.Contains(strings.ReplaceAll(inside, `'"'"'`, ""), "'") {
 			t.Errorf("%q is not one quoted word", word)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
@@ -158,7 +159,7 @@ func (r *run) examineTrace(file string) {
 func deleteCommands(file string, ways []*secrets.Command) string {
 	script := `LC_ALL=C sed -i -E -e ':a' -e '/\\$/{$!{N;ba' -e '}}'` // joins continued lines
 	for _, c := range ways {
-		script += ` -e '\!` + strings.ReplaceAll(c.Expression, "'", `'\''`) + `!d'`
+		script += " -e " + hints.Quote(`\!`+c.Expression+`!d`)
 	}
 	return script + " " + quote(file)
 }

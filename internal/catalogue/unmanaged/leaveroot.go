@@ -47,7 +47,7 @@ func (x *rights) leaveRoot() []string {
 		}
 		command := strings.Join(handOver, " ") + " " + quote(owner) + " " + quote(owned...)
 		fix, settings = append(fix, command), append(settings, "ExecStartPre=+"+command)
-		if !plainWord().MatchString(strings.Join(owned, "")) || strings.Contains(command, "%") {
+		if !isPlainWord(strings.Join(owned, "")) || strings.Contains(command, "%") {
 			doubt = "write the paths in ExecStartPre as systemd reads them"
 		}
 	}

@@ -134,7 +134,7 @@ func (r *run) swapOff(devices []string, all bool) []string {
 		default:
 			continue
 		}
-		if entry[2] == "" || !plainWord().MatchString(name) || r.readOnly("/etc/fstab") {
+		if entry[2] == "" || !isPlainWord(name) || r.readOnly("/etc/fstab") {
 			edits = append(edits, "# give "+quote(name)+" the option noauto in /etc/fstab")
 			continue
 		}

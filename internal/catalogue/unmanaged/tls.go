@@ -97,7 +97,7 @@ func (r *run) advertisesTLS(s *Server, hasPlainListener bool) {
 	fix := []string{"# when the listener uses TLS, change " + cmp.Or(variable, "api_addr") + " to " + oneLine(secure)}
 	_, port := splitAddress(strings.TrimSuffix(address, "/"))
 	leadsToTLS := !hasPlainListener && slices.Contains(s.ports(), port) // Another port is that of a load balancer.
-	if variable == "" && leadsToTLS && plainWord().MatchString(secure) {
+	if variable == "" && leadsToTLS && isPlainWord(secure) {
 		fix = s.set(`api_addr = "` + secure + `"`)
 	}
 	r.fail(cmp.Or(variable, "api_addr"), "https://…", address, append(fix, s.restart())...)

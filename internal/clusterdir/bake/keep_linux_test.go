@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -39,7 +40,7 @@ func newSigningBench(t *testing.T) *bench {
 	b.draft(map[string][]string{"server-binary": {b.Dir.Path("out/vault")}})
 	b.write(clusterdir.SigningPublicKey, string(must.Get(signature.PublicPEM(signingKey.Public()))))
 	must.NoError(t, b.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
-	t.Setenv("AFTER_BAKE", clusterdir.Quote(must.Get(os.Executable()), "sign"))
+	t.Setenv("AFTER_BAKE", hints.Quote(must.Get(os.Executable()), "sign"))
 	return b
 }
 

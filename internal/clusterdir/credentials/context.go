@@ -168,7 +168,7 @@ func (a *Access) trustCA(c *nodeclient.Context, home string) error {
 		widened.AddCert(ca)
 		if !widened.Equal(trusted) {
 			return hints.With(fmt.Errorf("%s contains a CA that is new to you: %q with the SHA-256 %x", path, ca.Subject, sha256.Sum256(ca.Raw)),
-				"if an admin confirms it, run "+clusterdir.Quote("imagebuild", "node", "context", "set", a.grant.Context, "--embed", "--cluster-ca", path))
+				"if an admin confirms it, run "+hints.Quote("imagebuild", "node", "context", "set", a.grant.Context, "--embed", "--cluster-ca", path))
 		}
 	}
 	c.ClusterCA = string(certificates.Encode(cas))

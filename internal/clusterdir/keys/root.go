@@ -80,7 +80,7 @@ func checkNextRootIsSigned(dir clusterdir.Directory) error {
 	if present.Cross.Err == nil && len(present.Cross.Chain) == 0 {
 		return nil
 	}
-	request := clusterdir.Quote("imagebuild", "certificate", "request", "--key", dir.Path(nextRootKey), "--output", "next-ca.csr")
+	request := hints.Quote("imagebuild", "certificate", "request", "--key", dir.Path(nextRootKey), "--output", "next-ca.csr")
 	return hints.With(errors.New("the company's CA has signed the present root CA, but not the second one"),
 		"run "+request+", and add the answer to "+dir.Path(CrossFolder)+"; or delete that folder")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -82,7 +83,7 @@ func (p *planner) passwordTasks() []clusterdir.Task {
 	var tasks []clusterdir.Task
 	for _, found := range p.exposures(dir, p.key, passwords) {
 		file := dir.Path(found.file)
-		commands := []string{clusterdir.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
+		commands := []string{hints.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
 		switch name := credentialNames(dir)[found.file]; {
 		case name == node.CredentialListenerKey: // up sends it together with its certificate.
 			commands = append(commands, dir.Command("up"))

@@ -92,7 +92,7 @@ func (s *Inventory) checkEncrypted(files map[string]string) error {
 			recipient := s.dir.Path(clusterdir.KeysDir + "/" + keyfile.RecipientFile)
 			encrypted := s.dir.Path(clusterdir.KeysDir + "/" + strings.TrimSuffix(filepath.Base(path), keyfile.Suffix) + keyfile.Suffix)
 			return hints.With(fmt.Errorf("%s is a secret, and is not encrypted", path),
-				"move it out of the directory, run "+clusterdir.Quote("age", "-a", "-R", recipient, "-o", encrypted, "FILE")+
+				"move it out of the directory, run "+hints.Quote("age", "-a", "-R", recipient, "-o", encrypted, "FILE")+
 					" on it, and name the result in credentials")
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
@@ -25,7 +26,7 @@ func (d *draft) moveAdvice(dir clusterdir.Directory) []string {
 		install = append(install, "--mount", c.Auth.Mount, "--agent-role", c.Auth.Role)
 	}
 	advice = append(advice,
-		"With a root token of the existing cluster, create the roles:"+indented(clusterdir.Quote(install...)),
+		"With a root token of the existing cluster, create the roles:"+indented(hints.Quote(install...)),
 		"Let the old servers' firewalls admit the new nodes at the API port and the cluster port.")
 	if !node.Templated(c.APIAddr) {
 		advice = append(advice, "Each node announces its own address instead of "+c.APIAddr+". Let clients that follow redirects reach it.")

@@ -129,7 +129,7 @@ func TestEndedInputLeavesTheAnswersAsACommand(t *testing.T) {
 	_, err := Init(t.Context(), r)
 	shown := fmt.Sprintln(&d.screen, err)
 	for _, want := range []string{"imagebuild init prod --platform rack --name vault.example.net ", "--node-address 192.0.2.11/24",
-		`--bmc-username 'a'\''b'`, "--debian-mirror http://mirror.example.net/debian"} {
+		`--bmc-username 'a'"'"'b'`, "--debian-mirror http://mirror.example.net/debian"} {
 		if err == nil || !strings.Contains(shown, want) || strings.Contains(shown, "hunter2") {
 			t.Fatalf("want %q and no password:\n%s", want, shown)
 		}

@@ -48,7 +48,7 @@ func (s *State) disputes() []clusterdir.Task {
 	var tasks []clusterdir.Task
 	for _, c := range disputed {
 		text := fmt.Sprintf("%s contradicts another key share, and is not used. An admin must find out who has added it, and delete it if it is false.", c.File)
-		tasks = append(tasks, task(text, clusterdir.Quote("git", "-C", string(s.dir), "log", "--", Dir+"/"+c.FileName())))
+		tasks = append(tasks, task(text, hints.Quote("git", "-C", string(s.dir), "log", "--", Dir+"/"+c.FileName())))
 	}
 	return tasks
 }

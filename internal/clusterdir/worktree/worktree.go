@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
@@ -163,5 +164,5 @@ func (t tree) git(ctx context.Context, arguments ...string) (string, error) {
 }
 
 func (t tree) command(arguments ...string) string {
-	return clusterdir.Quote(append([]string{"git", "-C", string(t.dir)}, arguments...)...)
+	return hints.Quote(append([]string{"git", "-C", string(t.dir)}, arguments...)...)
 }

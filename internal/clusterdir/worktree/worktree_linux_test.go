@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -22,7 +23,7 @@ func prepare(t *testing.T, script string) clusterdir.Directory {
 	root := t.TempDir()
 	must.NoError(t, os.WriteFile(root+"/config", []byte("[user]\nname = a\nemail = a@example.net\n[maintenance]\nauto = false\n"), 0o600))
 	t.Setenv("GIT_CONFIG_GLOBAL", root+"/config")
-	shell(t, clusterdir.Quote("cd", root), repository, script)
+	shell(t, hints.Quote("cd", root), repository, script)
 	return clusterdir.Directory(root + "/infra/prod")
 }
 

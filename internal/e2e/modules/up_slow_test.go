@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
-	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
@@ -48,7 +48,7 @@ func (a *account) expectKeyOnlyInItsSecret(computers ...workstation.Computer) {
 	_, key, _ := strings.Cut(*must.Get(store.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: arn})).SecretString, "KEY-----\n")
 	part := strings.Fields(key)[1]
 	for _, c := range computers {
-		c.Expect(1, clusterdir.Quote("grep", "-rlF", "-e", part, "."))
+		c.Expect(1, hints.Quote("grep", "-rlF", "-e", part, "."))
 	}
 	for _, bucket := range must.Get(a.s3.ListBuckets(ctx, nil)).Buckets {
 		for _, v := range must.Get(a.s3.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: bucket.Name})).Versions {

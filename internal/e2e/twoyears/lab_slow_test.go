@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -80,7 +80,7 @@ exec %s "$@"
 func installPrograms(t *testing.T, dir string) string {
 	bin := filepath.Join(dir, "bin")
 	must.NoError(t, os.MkdirAll(bin, 0o755))
-	script := fmt.Appendf(nil, sharedBakeScript, clusterdir.Quote(findProgram(t, "packer")))
+	script := fmt.Appendf(nil, sharedBakeScript, hints.Quote(findProgram(t, "packer")))
 	must.NoError(t, atomicfile.WriteFile(filepath.Join(bin, "packer"), script, 0o755))
 	for _, name := range []string{"imagebuild", "hostcheck", "vault"} {
 		target := filepath.Join(bin, name)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
@@ -69,7 +70,7 @@ func installStandIns(t *testing.T) string {
 	programs := t.TempDir()
 	executable := must.Get(os.ReadFile(imagetest.Program(t, elf.EM_X86_64)))
 	for name, content := range map[string][]byte{
-		"packer":     fmt.Appendf(nil, packerScript, clusterdir.Quote(must.Get(os.Executable()))),
+		"packer":     fmt.Appendf(nil, packerScript, hints.Quote(must.Get(os.Executable()))),
 		"imagebuild": []byte("#!/bin/sh\necho imagebuild 0.1.0\n"),
 		"hostcheck":  executable,
 		"vault":      executable,

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/strongroom/strongroom/internal/harden"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
@@ -54,8 +54,8 @@ func lateScripts(t *testing.T, answers, reread string) string {
 		// The late command is the hook 07preseed, and the installer continues after each error. sleep ends a hook that would wait for ever.
 		return strings.Join([]string{
 			"mkdir -p /usr/lib/finish-install.d /tmp/stub",
-			"printf %s " + harden.Quote(reread) + " >" + lastHook,
-			"printf %s " + harden.Quote(value) + " >/usr/lib/finish-install.d/07preseed",
+			"printf %s " + hints.Quote(reread) + " >" + lastHook,
+			"printf %s " + hints.Quote(value) + " >/usr/lib/finish-install.d/07preseed",
 			"echo 'exit $status' >/usr/lib/finish-install.d/95umount",
 			"echo 'kill $PPID' >/tmp/stub/sleep",
 			"chmod 0755 /tmp/stub/sleep",
@@ -86,7 +86,7 @@ func lateScripts(t *testing.T, answers, reread string) string {
 	}
 	var script strings.Builder
 	for _, command := range late {
-		script.WriteString("sh -c " + harden.Quote(command) + " || { sh -c " + harden.Quote(strings.Join(onError, "\n")) + "; exit 1; }\n")
+		script.WriteString("sh -c " + hints.Quote(command) + " || { sh -c " + hints.Quote(strings.Join(onError, "\n")) + "; exit 1; }\n")
 	}
 	return script.String()
 }

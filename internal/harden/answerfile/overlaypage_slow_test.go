@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
-	"github.com/strongroom/strongroom/internal/harden"
 	"github.com/strongroom/strongroom/internal/harden/hardentest"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
@@ -37,7 +37,7 @@ func TestPageHardensWithTheOverlay(t *testing.T) {
 			inTarget := func(commands string) {
 				t.Helper()
 				const enter = `mount --rbind /dev "$0/dev" && mount -t proc proc "$0/proc" && exec chroot "$0" /bin/sh -ec "$1"`
-				sh.Do("unshare --mount sh -c " + harden.Quote(enter) + " " + b.tree + " " + harden.Quote(commands))
+				sh.Do("unshare --mount sh -c " + hints.Quote(enter) + " " + b.tree + " " + hints.Quote(commands))
 			}
 
 			// Nobody is there to answer gpg's questions.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/harden"
 	"github.com/strongroom/strongroom/internal/node"
@@ -44,7 +45,7 @@ func Script(c Config, files []Served) []byte {
 		{"STEPS", strings.Join(harden.KitSteps, " ")}, {"NETWORK", networkFile(c)}, {"LAST_HOOK", lastHook},
 		{"NODE_CONFIG_PATH", node.ConfigPath}, {"NODE_URL_PATH", node.ConfigURLPath}, {"NODE_URL", c.NodeConfig.URL},
 	} {
-		out.WriteString(v.name + "=" + harden.Quote(v.value) + "\n")
+		out.WriteString(v.name + "=" + hints.Quote(v.value) + "\n")
 	}
 	out.WriteString("\n" + installScript)
 	return []byte(out.String())

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -74,7 +75,7 @@ func explainClusterAddr(p *planner, k *item) {
 	old := cmp.Or(hostOf(p.oldClusterAddr), "the address that the server had derived")
 	p.find(Change, k.path(), "Each node announces "+k.value()+" to the other members, in place of "+old+". GetPrivateIP prefers the "+
 		"interface with the default route.", "If the members use another network, pass --set "+
-		command("cluster_addr="+httpsURL(addressInNetwork, cmp.Or(p.Parameters["cluster_port"], "8201")))+".")
+		hints.Quote("cluster_addr="+httpsURL(addressInNetwork, cmp.Or(p.Parameters["cluster_port"], "8201")))+".")
 }
 
 // announceUsualPort keeps the announced addresses valid for an image that refuses the old value of a parameter.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -150,10 +151,10 @@ func (p *planner) replaceAuditDevice(subject, name string, d auditDevice, obstac
 				enable = append(enable, option+"="+value)
 			}
 		}
-		commands = append(commands, command(enable...))
+		commands = append(commands, hints.Quote(enable...))
 		remedy = "Create " + p.product.Audit + " on every old member, owned by the server's account, and enable a device " +
 			"that writes there. Then disable the old device. Its salt is lost, and with it the way to search its old entries " +
 			"for a value. To send the entries off a node, see imagebuild help logs."
 	}
-	p.find(Blocker, subject, obstacle, remedy, append(commands, command("vault", "audit", "disable", "--", name))...)
+	p.find(Blocker, subject, obstacle, remedy, append(commands, hints.Quote("vault", "audit", "disable", "--", name))...)
 }

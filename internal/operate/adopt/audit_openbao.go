@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
@@ -66,7 +67,7 @@ func (p *planner) undeclaredAuditDevice(path string, d auditdevice.Device, decla
 			"Let one receiver forward the entries, and remove the other blocks from the old members' configuration.")
 	case sameReceiver:
 		p.find(Change, subject, "The device was enabled through the API, so it stays beside the nodes' "+successor+
-			", and every request is recorded twice.", "Disable it after the move.", command("bao", "audit", "disable", "--", path))
+			", and every request is recorded twice.", "Disable it after the move.", hints.Quote("bao", "audit", "disable", "--", path))
 	}
 }
 
@@ -108,7 +109,7 @@ func (p *planner) replaceOpenBaoAuditDevice(subject, path string, d auditdevice.
 	last := ""
 	if d.ByAPI {
 		last = "Disable the old device. "
-		commands = append(commands, command("bao", "audit", "disable", "--", path))
+		commands = append(commands, hints.Quote("bao", "audit", "disable", "--", path))
 	} else {
 		steps = append(steps, "remove the old block")
 	}

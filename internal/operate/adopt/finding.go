@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -86,16 +85,3 @@ func shortList(names []string) string {
 
 // sentence turns the text of an error or of a hint into a sentence. The first word may be a name, and stays as it is.
 func sentence(text string) string { return strings.TrimRight(text, ". ") + "." }
-
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=@+-]+$`)
-
-// command joins words for a shell, which expands nothing in them.
-func command(words ...string) string {
-	words = slices.Clone(words)
-	for i, word := range words {
-		if !plainWord.MatchString(word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(words, " ")
-}

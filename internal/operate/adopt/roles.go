@@ -2,6 +2,8 @@ package adopt
 
 import (
 	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // policyNames are the policies without which agents, backups and rollouts cannot work.
@@ -37,9 +39,9 @@ func (p *planner) roles() {
 	}
 	const users = "The agents, the backups and the rollout need "
 	if c == nil {
-		p.find(Unknown, "roles", users+"roles and policies in the cluster.", remedy, command(append(install, "--yes")...))
+		p.find(Unknown, "roles", users+"roles and policies in the cluster.", remedy, hints.Quote(append(install, "--yes")...))
 	} else if missing := c.missingAccess(); len(missing) > 0 {
-		p.find(Blocker, "roles", users+list(missing)+".", remedy, command(append(install, "--yes")...))
+		p.find(Blocker, "roles", users+list(missing)+".", remedy, hints.Quote(append(install, "--yes")...))
 	}
 	if c != nil {
 		if m, taken := c.mounts["strongroom/"]; taken && (m.Type != "kv" || m.Options["version"] != "2") {

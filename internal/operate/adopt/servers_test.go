@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -118,7 +119,7 @@ func serversAtHand() []string {
 // shell runs a script in which vault is the site's program, and runuser keeps the test's account.
 func (s *site) shell(address, script string) string {
 	s.t.Helper()
-	prelude := fmt.Sprintf("vault() { %s \"$@\"; }; runuser() { shift 3; \"$@\"; }\n", command(s.program))
+	prelude := fmt.Sprintf("vault() { %s \"$@\"; }; runuser() { shift 3; \"$@\"; }\n", hints.Quote(s.program))
 	sh := exec.CommandContext(s.t.Context(), "sh", "-ec", prelude+script)
 	sh.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "VAULT_ADDR=" + address, "VAULT_TOKEN=" + s.token,

@@ -130,6 +130,6 @@ func (p *planner) renderNode() {
 			continue // it has a blocker, and no answer can supply a block
 		}
 		p.find(Question, k.path(), k.question,
-			"Replace "+fillIn+" in "+NodeFile+", or pass for example --set "+command(k.path()+"="+k.example)+".")
+			"Replace "+fillIn+" in "+NodeFile+", or pass for example --set "+hints.Quote(k.path()+"="+k.example)+".")
 	}
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 )
 
@@ -171,7 +170,7 @@ func (c *client) CheckNoRefresh(ctx context.Context) error {
 		switch refresh.Status {
 		case scaling.InstanceRefreshStatusPending, scaling.InstanceRefreshStatusInProgress, scaling.InstanceRefreshStatusBaking,
 			scaling.InstanceRefreshStatusCancelling, scaling.InstanceRefreshStatusRollbackInProgress:
-			cancel := clusterdir.Quote("aws", "autoscaling", "cancel-instance-refresh", "--region", c.region, "--auto-scaling-group-name", c.group)
+			cancel := hints.Quote("aws", "autoscaling", "cancel-instance-refresh", "--region", c.region, "--auto-scaling-group-name", c.group)
 			return hints.With(fmt.Errorf("%w: its instance refresh is %s", scalinggroup.ErrRefreshing, refresh.Status),
 				"wait until that has ended, or run "+cancel)
 		}

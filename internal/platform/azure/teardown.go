@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 )
@@ -22,6 +23,6 @@ func (c *client) DeleteSecret(context.Context, string) error { return errors.Err
 func (c *client) Store() clusterdir.Task {
 	return clusterdir.Task{
 		Text:     "The storage account of Terraform's state, the key vault of the certificate for new machines, and the gallery: " + c.store,
-		Commands: []string{"az resource delete --ids " + clusterdir.Quote(c.storageID(), c.keyVaultID())},
+		Commands: []string{"az resource delete --ids " + hints.Quote(c.storageID(), c.keyVaultID())},
 	}
 }

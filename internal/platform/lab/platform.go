@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -143,7 +144,7 @@ func (s provider) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Loc
 
 func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
 	listing, err := s.Provider.List(ctx, r, v)
-	listing.LostHint = "to start an empty cluster, first run " + clusterdir.Quote("imagebuild", "lab", "remove", string(r.Dir))
+	listing.LostHint = "to start an empty cluster, first run " + hints.Quote("imagebuild", "lab", "remove", string(r.Dir))
 	listing.BootWarnings = s.engine.warnings()
 	return listing, err
 }

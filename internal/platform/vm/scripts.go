@@ -94,14 +94,14 @@ func (s scripts) hand(r *clusterdir.Run, action, file string, m Machine, command
 	script := "#!/bin/sh\nset -eu\ncd \"$(dirname \"$0\")\"\n"
 	for _, variable := range [][2]string{{"name", m.Label}, {"mac", m.MAC}, {"address", m.Address}} {
 		if strings.Contains(commands, "$"+variable[0]) {
-			script += variable[0] + "=" + clusterdir.Quote(variable[1]) + "\n"
+			script += variable[0] + "=" + hints.Quote(variable[1]) + "\n"
 		}
 	}
 	script += commands
 	if _, err := os.Stat(s.path(file)); err != nil {
 		fmt.Fprintf(r.Output, "\n# %s\n%s\n", s.path(file), script)
 	}
-	task := clusterdir.Task{Text: action + ", " + s.where + ".", Commands: []string{clusterdir.Quote("sh", s.path(file))}}
+	task := clusterdir.Task{Text: action + ", " + s.where + ".", Commands: []string{hints.Quote("sh", s.path(file))}}
 	return []clusterdir.Task{task}, s.write(file, []byte(script))
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 	"github.com/hashicorp/packer-plugin-sdk/template/interpolate"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/image"
@@ -86,7 +87,7 @@ func (c *Config) variables() string {
 	var out []string
 	for _, v := range append([]string{"PACKER_BUILD_NAME=" + c.PackerBuildName, "PACKER_BUILDER_TYPE=" + c.PackerBuilderType}, c.EnvironmentVars...) {
 		name, value, _ := strings.Cut(v, "=")
-		out = append(out, name+"='"+strings.ReplaceAll(value, "'", `'"'"'`)+"'")
+		out = append(out, name+"="+hints.Quote(value))
 	}
 	return strings.Join(out, " ")
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/image/scan"
@@ -21,7 +22,7 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 	var download []string // Feeds that a flag names may come from anywhere.
 	if len(o.Feeds) == 0 {
 		o.Feeds = []string{c.run.Dir.Path(FeedsDir)}
-		download = []string{clusterdir.Quote("imagebuild", "scan", "--download-feeds", o.Feeds[0])}
+		download = []string{hints.Quote("imagebuild", "scan", "--download-feeds", o.Feeds[0])}
 		if !c.has(FeedsDir) {
 			c.DownloadFeeds = download[0]
 			return
@@ -38,7 +39,7 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 		o.Waivers = c.run.Dir.Path(WaiversFile)
 		words = append(words, "--waivers", o.Waivers)
 	}
-	details := clusterdir.Quote(words...)
+	details := hints.Quote(words...)
 
 	found, err := scan.Image(ctx, c.run.Dir.Path(bake.SBOMFile), o)
 	if err != nil {

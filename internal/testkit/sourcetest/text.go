@@ -108,7 +108,7 @@ func (s *Source) evaluate(e ast.Expr) (string, []ast.Expr) {
 		}
 	case *ast.CallExpr:
 		switch s.Callee(e) {
-		case "clusterdir.Quote":
+		case "hints.Quote":
 			return s.join(" ", e.Args...)
 		case "(clusterdir.Directory).Command":
 			words, unknown := s.join(" ", e.Args...)

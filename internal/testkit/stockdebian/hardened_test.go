@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -67,7 +68,7 @@ func (m overSSH) Run(ctx context.Context, command string, out io.Writer) (int, e
 }
 
 func (m overSSH) Upload(ctx context.Context, path string, content []byte) error {
-	_, err := m.Machine.Run(ctx, "cat >"+harden.Quote(path), string(content))
+	_, err := m.Machine.Run(ctx, "cat >"+hints.Quote(path), string(content))
 	return err
 }
 
@@ -80,7 +81,7 @@ func (m overSSH) UploadFile(ctx context.Context, path, source string) error {
 }
 
 func (m overSSH) Download(ctx context.Context, path string, w io.Writer) error {
-	text, err := m.Machine.Run(ctx, "cat "+harden.Quote(path), "")
+	text, err := m.Machine.Run(ctx, "cat "+hints.Quote(path), "")
 	if err != nil {
 		return err
 	}

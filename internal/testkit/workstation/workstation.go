@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
 	"github.com/strongroom/strongroom/internal/testkit/moto"
@@ -52,7 +52,7 @@ func New(t *testing.T, programs string, env []string) Computer {
 		must.NoError(t, os.Symlink(program, filepath.Join(c.bin, name)))
 	}
 	// Unlike the other programs, this one does not use the system's trust store by itself.
-	cli := fmt.Sprintf("#!/bin/sh\nAWS_CA_BUNDLE=/etc/ssl/certs/ca-certificates.crt exec %s \"$@\"\n", clusterdir.Quote(tooltest.Path(t, "awscli")))
+	cli := fmt.Sprintf("#!/bin/sh\nAWS_CA_BUNDLE=/etc/ssl/certs/ca-certificates.crt exec %s \"$@\"\n", hints.Quote(tooltest.Path(t, "awscli")))
 	must.NoError(t, os.WriteFile(filepath.Join(c.bin, "aws"), []byte(cli), 0o755))
 	c.Expect(0, `mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519`)
 	return c
@@ -62,7 +62,7 @@ func New(t *testing.T, programs string, env []string) Computer {
 func (c Computer) Init(flags string) {
 	c.t.Helper()
 	c.Expect(0, "imagebuild init "+Cluster+" --platform aws --name "+Hostname+" --holder alice=.ssh/id_ed25519.pub --region "+moto.Region+
-		" --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+clusterdir.Quote(servertest.Binary(c.t, servertest.Vault))+" "+flags)
+		" --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+hints.Quote(servertest.Binary(c.t, servertest.Vault))+" "+flags)
 	must.NoError(c.t, os.WriteFile(c.Path(bake.LockFile), baketest.Lock("vault/cloud").Bytes(), 0o644))
 }
 
@@ -73,7 +73,7 @@ func (c Computer) Path(name string) string { return filepath.Join(c.Home, Cluste
 func (c Computer) Edit(name, old, new string) {
 	c.t.Helper()
 	before := string(must.Get(os.ReadFile(c.Path(name))))
-	c.Expect(0, clusterdir.Quote("sed", "-i", "s|"+old+"|"+new+"|", Cluster+"/"+name))
+	c.Expect(0, hints.Quote("sed", "-i", "s|"+old+"|"+new+"|", Cluster+"/"+name))
 	if string(must.Get(os.ReadFile(c.Path(name)))) == before {
 		c.t.Fatalf("%s does not contain %s:\n%s", name, old, before)
 	}
@@ -93,8 +93,8 @@ func (c Computer) Clone() Computer {
 	other := c
 	other.Home = c.t.TempDir()
 	remote := filepath.Join(c.t.TempDir(), Cluster+".git")
-	c.Expect(0, clusterdir.Quote("git", "clone", "-q", "--bare", Cluster, remote))
-	other.Expect(0, clusterdir.Quote("cp", "-a", c.Home+"/.ssh", ".")+"; "+clusterdir.Quote("git", "clone", "-q", remote))
+	c.Expect(0, hints.Quote("git", "clone", "-q", "--bare", Cluster, remote))
+	other.Expect(0, hints.Quote("cp", "-a", c.Home+"/.ssh", ".")+"; "+hints.Quote("git", "clone", "-q", remote))
 	return other
 }
 

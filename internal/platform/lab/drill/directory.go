@@ -38,7 +38,7 @@ type directoryCluster struct {
 // OnDirectory returns a session for an admin of a directory.
 func OnDirectory(r *clusterdir.Run, machines Machines, tracker Tracker) *Session {
 	c := &directoryCluster{run: r, machines: machines}
-	dir := clusterdir.Quote(string(r.Dir))
+	dir := hints.Quote(string(r.Dir))
 	return &Session{target: c, tracker: tracker, close: c.logout,
 		command: "imagebuild lab drill " + dir, startOver: "abandon it with `imagebuild lab kill " + dir + "`"}
 }
