@@ -18,10 +18,12 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/platform/baremetal"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+	"github.com/strongroom/strongroom/internal/reconcile/departure"
 )
 
 func newRackCommand() *cobra.Command {
@@ -140,8 +142,14 @@ func (f *rackFlags) open(c *cobra.Command, lenient []validate.Phase) (*rack.Rack
 		}
 		printErrLine(c, time.Now().Format(time.TimeOnly)+" "+sentence)
 	}
-	r.Cluster = func() (quorum.API, error) { return connectForRemoval(clusterOf(c), r.APIPort()) }
+	r.Guard = rackGuard(c, r, nil)
 	return r, nil
+}
+
+// rackGuard returns the guard that up uses too. Only an erasure requires audit.
+func rackGuard(c *cobra.Command, r *rack.Rack, audit *removal.Audit) departure.Guard {
+	return departure.Guard{Removal: removal.Removal{By: "imagebuild rack", Pace: r.Limits.Pace, Timeout: r.Limits.Quorum},
+		Connect: func() (quorum.API, error) { return connectForRemoval(clusterOf(c), r.APIPort()) }, Dir: r.Dir, Audit: audit}
 }
 
 func connectForRemoval(cluster *connection, apiPort int) (quorum.API, error) {
@@ -393,10 +401,11 @@ The disk of another machine, or one with other partitions than those of Strongro
 				return err
 			}
 			e.Name = args[0]
-			e.Audit, err = clusterOf(c).auditSaver(f.opened, "switch the machine off first", func(sentence string) { r.Say("", sentence) })
+			audit, err := clusterOf(c).auditSaver(f.opened, "switch the machine off first", func(sentence string) { r.Say("", sentence) })
 			if err != nil {
 				return err
 			}
+			r.Guard = rackGuard(c, r, audit)
 			e.Confirm = func(description string) error {
 				return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Record: c.ErrOrStderr()})
 			}

@@ -71,6 +71,7 @@ var forbidden = map[string]map[string]string{
 	"internal/image":                       {packerSDK: "only internal/plugin knows Packer"},
 	"internal/harden":                      {"os/exec": "commands run on the machine that is hardened", packerSDK: "only internal/plugin knows Packer"},
 	"internal/image/inspect":               {"os/exec": "an image is inspected by its bytes, without other programs"},
+	"internal/platform/baremetal":          {module + "internal/cluster/quorum": onlyTheGuard, module + "internal/operate/removal": onlyTheGuard},
 	"internal/platform/publish":            {"os/exec": "clouds are called through their SDKs"},
 	"internal/reconcile":                   {packerSDK: "only internal/plugin knows Packer"},
 	"internal/clusterdir":                  {packerSDK: "only internal/plugin knows Packer"},
@@ -80,7 +81,10 @@ var forbidden = map[string]map[string]string{
 	"internal/image/download":              {"os/exec": "signatures are verified here, not by a program"},
 }
 
-const packerSDK = "github.com/hashicorp/packer-plugin-sdk"
+const (
+	packerSDK    = "github.com/hashicorp/packer-plugin-sdk"
+	onlyTheGuard = "only the guard decides about members"
+)
 
 type goPackage struct {
 	ImportPath string

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -73,9 +74,11 @@ func FromInventory(m inventory.Machine, v clusterdir.View) Machine {
 
 // Runs reports whether a member is the machine's node. The host counts too, because a reset gives a node another id.
 func (m Machine) Runs(member operator.Member) bool {
-	hasID := m.HasNodeID != nil && m.HasNodeID(member.NodeID)
-	return hasID || slices.Contains(m.Hosts, member.Host)
+	isItsHost := func(host string) bool { return strings.EqualFold(host, member.Host) }
+	return m.isRecordedAs(member.NodeID) || slices.ContainsFunc(m.Hosts, isItsHost)
 }
+
+func (m Machine) isRecordedAs(id string) bool { return m.HasNodeID != nil && m.HasNodeID(id) }
 
 // Select returns the machines that match.
 func Select(machines []Machine, matches func(Machine) bool) []Machine {

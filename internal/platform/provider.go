@@ -66,9 +66,9 @@ type Destruction struct {
 	Reason Reason
 	// Release removes the machine's member from the cluster, or refuses. The step destroys nothing until it has returned nil.
 	Release func(context.Context) error
-	// Keep is the number of healthy members that must remain. It serves a platform that must stop a member and check its
-	// disk before the removal, and so uses package removal in place of Release.
-	Keep int
+	// InSteps serves in place of Release if a member must be stopped before its disk can be checked. The guard is valid
+	// until do returns.
+	InSteps func(ctx context.Context, do func(Guard) error) error
 }
 
 // Reason says why a machine is destroyed.

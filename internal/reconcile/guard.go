@@ -4,23 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/reconcile/departure"
 )
 
 // removalTime is enough for an election, and for the promotion of a member that has just joined.
 const removalTime = 3 * time.Minute
 
-// Guard refuses to destroy a machine that the cluster still needs, on fresh evidence and for all platforms. The rule about
-// quorum, key shares and backups is [quorum.State.SafeToDestroy], which the other commands use too.
+// Guard refuses to destroy a machine that the cluster still needs, on fresh evidence and for all platforms. It checks the
+// plan, and has package departure take each machine out of the cluster, as the rack commands do.
 type Guard struct {
 	run        *clusterdir.Run
 	cluster    Cluster
@@ -43,12 +42,14 @@ func (g *Guard) Do(ctx context.Context, remaining []Action) error {
 
 func (g *Guard) checkAll(ctx context.Context, remaining []Action) error {
 	var all []platform.Destruction
+	var machines []platform.Machine
 	for _, a := range remaining {
 		if a.isDestructive() {
 			all = append(all, *a.Destroys)
+			machines = append(machines, a.Destroys.Machine)
 		}
 	}
-	v, err := g.observe(ctx, all...)
+	v, err := g.observe(ctx, machines...)
 	if err != nil {
 		return err
 	}
@@ -97,14 +98,14 @@ func (g *Guard) checkDisk(ctx context.Context, v clusterdir.View, d platform.Des
 	case !isRestore && v.Tear().CheckStop() != nil:
 		return v.Tear().CheckStop()
 	}
-	return g.holdings(ctx, v, d.Machine).Check()
+	return g.departure(d).Holdings(ctx, g.evidence(v, d.Machine)).Check()
 }
 
 // checkShrinking waits until the cluster could lose all the machines, one after the other.
 func (g *Guard) checkShrinking(ctx context.Context, v clusterdir.View, machines []platform.Machine) error {
 	var leaving []func(quorum.Member) bool
 	for _, m := range machines {
-		leaving = append(leaving, runsOn(v, m))
+		leaving = append(leaving, departure.RunsOn(g.evidence(v, m)))
 	}
 	r := g.removal(listMachines(machines), g.run.Provider.Cluster().Size)
 	err := g.withLogin(ctx, r, func(r removal.Removal) error { return r.CheckAll(ctx, leaving) })
@@ -116,12 +117,9 @@ func (g *Guard) checkShrinking(ctx context.Context, v clusterdir.View, machines 
 
 // destruction returns the order for a platform.
 func (g *Guard) destruction(m platform.Machine, reason platform.Reason) platform.Destruction {
-	d := platform.Destruction{Machine: m, Reason: reason, Keep: g.run.Provider.Cluster().Size}
-	if reason != platform.Shrink {
-		d.Keep--
-	}
+	d := platform.Destruction{Machine: m, Reason: reason}
 	d.Release = func(ctx context.Context) error {
-		v, err := g.observe(ctx, d)
+		v, err := g.observe(ctx, d.Machine)
 		if err != nil {
 			return err
 		}
@@ -130,7 +128,44 @@ func (g *Guard) destruction(m platform.Machine, reason platform.Reason) platform
 		}
 		return g.closeAudit(ctx, v, d)
 	}
+	d.InSteps = func(ctx context.Context, do func(platform.Guard) error) error {
+		guard, logout := g.loggedIn(ctx, d)
+		defer logout()
+		return do(guard)
+	}
 	return d
+}
+
+// membersToKeep returns the number of healthy members that must remain after a machine is destroyed.
+func membersToKeep(c clusterdir.Cluster, reason platform.Reason) int {
+	if reason == platform.Shrink {
+		return c.Size
+	}
+	return c.Size - 1
+}
+
+// departure returns the guard of one machine, which cannot ask the cluster yet.
+func (g *Guard) departure(d platform.Destruction) departure.Guard {
+	check := func(ctx context.Context) error {
+		v, err := g.observe(ctx, d.Machine)
+		if err != nil {
+			return err
+		}
+		return g.checkDisk(ctx, v, d)
+	}
+	return departure.Guard{Removal: g.removal(d.Name, membersToKeep(g.run.Provider.Cluster(), d.Reason)), Dir: g.run.Dir, Check: check,
+		HasStarted: !g.neverStarted(g.planned), RisksBackup: g.run.Options.RisksBackup(), Audit: g.audit, Announced: true}
+}
+
+// loggedIn leaves a failed login to the guard, because a machine of a failed first start needs none.
+func (g *Guard) loggedIn(ctx context.Context, d platform.Destruction) (_ departure.Guard, logout func()) {
+	api, logout, err := g.cluster.Login(ctx)
+	if err != nil {
+		logout = func() {}
+	}
+	guard := g.departure(d)
+	guard.Connect = func() (quorum.API, error) { return api, err }
+	return guard, logout
 }
 
 // closeAudit follows the removal of the member, so that stopping its server costs the cluster nothing.
@@ -150,15 +185,9 @@ func (g *Guard) release(ctx context.Context, v clusterdir.View, d platform.Destr
 	if d.Reason == platform.Restore || hasNoCluster {
 		return ctx.Err()
 	}
-	r := g.removal(d.Name, d.Keep)
-	r.Inspect = func(ctx context.Context) (quorum.Holdings, error) {
-		now, err := g.observe(ctx, d)
-		if err != nil {
-			return quorum.Holdings{}, err
-		}
-		return g.holdings(ctx, now, d.Machine), ctx.Err()
-	}
-	return g.withLogin(ctx, r, func(r removal.Removal) error { return r.Run(ctx, runsOn(v, d.Machine)) })
+	guard, logout := g.loggedIn(ctx, d)
+	defer logout()
+	return guard.Release(ctx, g.evidence(v, d.Machine))
 }
 
 // removeDeadMember inspects no disk, because another machine may have the member's address by now.
@@ -185,16 +214,16 @@ func (g *Guard) neverStarted(v clusterdir.View) bool {
 }
 
 // observe also asks the nodes of machines that are neither in the directory nor members.
-func (g *Guard) observe(ctx context.Context, also ...platform.Destruction) (clusterdir.View, error) {
+func (g *Guard) observe(ctx context.Context, also ...platform.Machine) (clusterdir.View, error) {
 	v, err := g.cluster.Observe(ctx)
 	if err != nil || len(v.Nodes) == 0 {
 		return v, err
 	}
-	for _, d := range also {
-		if d.Address == "" || v.NodeAt(d.Address).Node != nil {
+	for _, m := range also {
+		if m.Address == "" || v.NodeAt(m.Address).Node != nil {
 			continue
 		}
-		n, err := g.cluster.Ask(ctx, v, d.Address)
+		n, err := g.cluster.Ask(ctx, v, m.Address)
 		if err != nil {
 			return v, err
 		}
@@ -203,15 +232,18 @@ func (g *Guard) observe(ctx context.Context, also ...platform.Destruction) (clus
 	return v, nil
 }
 
-func (g *Guard) holdings(ctx context.Context, v clusterdir.View, m platform.Machine) quorum.Holdings {
-	own := v.NodeAt(m.Address)
-	s := removal.Statuses{Node: own.Node, Status: own.Status, RisksBackup: g.run.Options.RisksBackup()}
+func (g *Guard) evidence(v clusterdir.View, m platform.Machine) platform.Evidence {
+	e := platform.Evidence{Observed: platform.Observed{Machine: m, Node: v.NodeAt(m.Address)}, Say: g.sayAbout(m.Name)}
+	e.Ask = func(ctx context.Context) (clusterdir.Node, error) {
+		now, err := g.observe(ctx, m)
+		return now.NodeAt(m.Address), err
+	}
 	for _, n := range v.Nodes {
 		if n.Host() != m.Address {
-			s.Others = append(s.Others, n.Status)
+			e.Others = append(e.Others, platform.Observed{Node: n})
 		}
 	}
-	return s.Holdings(ctx, g.sayAbout(m.Name))
+	return e
 }
 
 func (g *Guard) removal(name string, keep int) removal.Removal {
@@ -234,16 +266,4 @@ func (g *Guard) withLogin(ctx context.Context, r removal.Removal, do func(remova
 
 func (g *Guard) sayAbout(name string) func(string) {
 	return func(sentence string) { g.run.Say(name + ": " + sentence) }
-}
-
-// runsOn also goes by the id that the machine's node reports, and by the address of a healthy member, so that an outdated
-// record cannot make the machine look like no member.
-func runsOn(v clusterdir.View, m platform.Machine) func(quorum.Member) bool {
-	n := v.NodeAt(m.Address)
-	return func(member quorum.Member) bool {
-		host, _, _ := net.SplitHostPort(member.Address)
-		hasItsID := n.Answers() && n.Status.NodeID == member.ID
-		hasItsAddress := member.Healthy && host == m.Address
-		return hasItsID || hasItsAddress || m.Runs(operator.Member{NodeID: member.ID, Host: host})
-	}
 }

@@ -56,7 +56,7 @@ func (p *planner) lossWarnings(all []Action) []string {
 			warnings = append(warnings, fmt.Sprintf("The removal of %s is refused if the cluster cannot reach %s either. Repair or replace that first.",
 				d.Name, clusterdir.List(unreachable)))
 		}
-		if d.Keep == 1 && (n.Serves() || d.Reason == platform.Shrink) {
+		if membersToKeep(p.Provider.Cluster(), d.Reason) == 1 && (n.Serves() || d.Reason == platform.Shrink) {
 			leavesOneCopy = true
 		}
 	}

@@ -26,10 +26,12 @@ import (
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/reconcile/departure"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
@@ -137,7 +139,9 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 	must.NoError(t, err)
 	defer seal.Close()
 	r := openRack(t, site, imageDir)
-	r.Cluster = func() (quorum.API, error) { return asRollout(t, site, hardware.Machines[0]) }
+	r.Guard = departure.Guard{Connect: func() (quorum.API, error) { return asRollout(t, site, hardware.Machines[0]) },
+		Removal: removal.Removal{By: "imagebuild rack", Pace: r.Limits.Pace, Timeout: r.Limits.Quorum},
+		Audit:   &removal.Audit{Folder: t.TempDir(), Say: func(sentence string) { t.Log(sentence) }}}
 	members := func() (ids []string) {
 		t.Helper()
 		must.NoError(t, r.Up(ctx, rack.Selection{}))

@@ -8,16 +8,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
 
-// Destroy implements [platform.Driver]. Only the installer can check a disk, so package rack stops a member first, and
-// removes it later.
+// Destroy implements [platform.Driver]. Only the installer can check a disk, so a member leaves in steps.
 func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 	switch {
 	case slices.Contains(p.exchanged, d.Name):
@@ -26,10 +23,10 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 		return p.abandonStep(d)
 	case d.Reason == platform.Replace:
 		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK, and install it again.", d.Name)
-		return p.eraseStep(title, rack.Erasure{Name: d.Name, Replace: true, Keep: d.Keep})
+		return p.eraseStep(title, rack.Erasure{Name: d.Name, Replace: true}, d.InSteps)
 	}
 	title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK, and switch it off.", d.Name)
-	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Keep: d.Keep}, p.former...)
+	step := p.eraseStep(title, rack.Erasure{Name: d.Name}, d.InSteps, p.former...)
 	step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(d.Name))
 	return step
 }
@@ -38,7 +35,7 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 func (p *driver) abandonStep(d platform.Destruction) clusterdir.Step {
 	isIdle := p.checkStatus(d.Name, checkIdle)
 	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", d.Name)
-	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true})
+	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true}, alreadyReleased)
 	step.Check = inSequence(isIdle, step.Check)
 	step.Do = inSequence(d.Release, isIdle, step.Do)
 	return step
@@ -82,13 +79,14 @@ func inSequence(parts ...func(context.Context) error) func(context.Context) erro
 	}
 }
 
+// guarded is [platform.Destruction.InSteps] or [alreadyReleased].
+type guarded func(context.Context, func(platform.Guard) error) error
+
+// alreadyReleased is for a restore and a teardown, whose machines pass the guard before their erasure begins.
+func alreadyReleased(_ context.Context, do func(platform.Guard) error) error { return do(nil) }
+
 // eraseStep does what imagebuild rack erase or rack replace does.
-func (p *driver) eraseStep(title string, e rack.Erasure, former ...inventory.Machine) clusterdir.Step {
-	e.RisksBackup = p.run.Options.RisksBackup()
-	e.Announced = true
-	if !e.Abandon { // Package reconcile saves the audit log of a machine whose cluster is not asked.
-		e.Audit = backups.AuditSaver(p.run)
-	}
+func (p *driver) eraseStep(title string, e rack.Erasure, withGuard guarded, former ...inventory.Machine) clusterdir.Step {
 	e.Confirm = func(description string) error {
 		p.run.Say(description)
 		return nil
@@ -99,15 +97,11 @@ func (p *driver) eraseStep(title string, e rack.Erasure, former ...inventory.Mac
 		if err != nil {
 			return err
 		}
-		if !e.Abandon {
-			api, logout, err := p.run.LoginForRemoval(ctx)
-			// A machine that has never joined needs no login, as after a first start that has failed.
-			hardware.Cluster = func() (quorum.API, error) { return api, err }
-			if err == nil {
-				defer logout()
-			}
-		}
-		if err := hardware.Erase(ctx, e); err != nil {
+		err = withGuard(ctx, func(guard platform.Guard) error {
+			hardware.Guard = guard
+			return hardware.Erase(ctx, e)
+		})
+		if err != nil {
 			return err
 		}
 		if e.Replace {

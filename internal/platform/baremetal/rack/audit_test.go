@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/removal"
+	"github.com/strongroom/strongroom/internal/reconcile/departure"
 	"github.com/strongroom/strongroom/internal/testkit/audittest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -32,7 +33,10 @@ func TestEraseSavesTheAuditLogBeforeItCutsThePower(t *testing.T) {
 		return status, err
 	}
 	audit := &removal.Audit{Folder: t.TempDir(), Override: "insist", Say: func(sentence string) { t.Log(sentence) }}
-	e := Erasure{Name: "m3", Replace: true, Audit: audit, Confirm: yes}
+	guard := s.Guard.(departure.Guard)
+	guard.Audit = audit
+	s.Guard = guard
+	e := Erasure{Name: "m3", Replace: true, Confirm: yes}
 
 	n.SealFails = true
 	wantError(t, s.Erase(t.Context(), e), "its audit entries cannot be saved")

@@ -32,7 +32,7 @@ func (m *machine) checkDiskToBoot(f install.Finding) error {
 			misplacedDisk+"; only an inventory of that cluster can erase it")
 	}
 	host := node.Host(c.ClusterAddr)
-	otherMember := func(member operator.Member) bool { return member.Host == host && m.machineOf(member) != m }
+	otherMember := func(member operator.Member) bool { return member.Host == host && !m.evidence().Runs(member, false) }
 	if slices.ContainsFunc(m.members, otherMember) {
 		return hints.With(fmt.Errorf("its disk has the node of the member at %s", host), misplacedDisk)
 	}

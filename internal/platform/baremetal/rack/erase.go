@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/install"
-	"github.com/strongroom/strongroom/internal/operate/removal"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // Erasure describes "erase" or "replace".
@@ -18,16 +18,6 @@ type Erasure struct {
 	Name    string
 	Replace bool // install the machine again, and wait until it is a verified member
 	Abandon bool // do not ask the cluster, and do not remove the member
-	// Keep is the number of healthy members that must remain. If it is 0, the inventory decides.
-	Keep int
-	// RisksBackup erases the machine even if it has the only copy of a backup.
-	RisksBackup bool
-	// RisksShares erases the machine even if it keeps key shares that nobody has fetched.
-	RisksShares bool
-	// Audit saves the machine's audit log. It is nil if the caller has done that.
-	Audit *removal.Audit
-	// Announced means that a plan has already said which audit entries are lost.
-	Announced bool
 	// Confirm gets a printable description of what will happen, after all checks and before any change.
 	Confirm func(description string) error
 }
@@ -65,11 +55,11 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	}
 	m.trial.erasure = e
 	m.trial.leaving = leaving
-	if err := m.stop(ctx, e, leaving); err != nil {
-		return errors.Join(err, m.resumeServer(ctx, e))
+	if err := m.stop(ctx, leaving); err != nil {
+		return errors.Join(err, leaving.Resume(ctx))
 	}
 	if err := s.decommission(ctx, w, leaving); err != nil {
-		return errors.Join(err, s.withdraw(ctx, w), m.resumeServer(ctx, e))
+		return errors.Join(err, s.withdraw(ctx, w), leaving.Resume(ctx))
 	}
 	w, err = s.carryOut(ctx, w)
 	if err != nil || !e.Replace {
@@ -100,9 +90,9 @@ func (m *machine) checkErasure(e Erasure) error {
 	return err
 }
 
-// getConsent asks the cluster and the operator, and tries the BMC. It returns nil if no member is to be removed.
-func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*memberRemoval, error) {
-	leaving, err := w.planRemoval(ctx, e)
+// getConsent asks the guard and the operator, and tries the BMC.
+func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (platform.Departure, error) {
+	leaving, err := w.planDeparture(ctx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +102,7 @@ func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*
 	if err := e.Confirm(page.PrintableLines(w.describe(e, leaving))); err != nil {
 		return nil, err
 	}
-	if err := w.saveAudit(ctx, e); err != nil {
+	if err := leaving.SaveAudit(ctx); err != nil {
 		return nil, err
 	}
 	// The answer may have taken long, so everybody is asked again.
@@ -120,18 +110,15 @@ func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*
 	if err := cmp.Or(ctx.Err(), w.checkErasure(e)); err != nil {
 		return nil, err
 	}
-	again, err := w.planRemoval(ctx, e)
+	again, err := leaving.Replan(ctx, w.evidence())
 	if err != nil {
 		return nil, err
-	}
-	if again != nil && (leaving == nil || leaving.Member != again.Member) {
-		return nil, hints.With(fmt.Errorf("it has become the member %s meanwhile", again.Member), "run the command again")
 	}
 	if w.bmc == nil || w.off() {
 		return again, nil
 	}
-	if again == nil {
-		return nil, s.rehearse(ctx, w)
+	if !again.IsMember() {
+		return again, s.rehearse(ctx, w)
 	}
 	// A working member must not be stopped if its BMC then turns out to be unable to boot the installer.
 	defer s.disarm(ctx, w)
@@ -139,7 +126,7 @@ func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*
 }
 
 // decommission boots the installer, checks the disk, and only then removes the member. It writes nothing to a node's disk.
-func (s *server) decommission(ctx context.Context, w *installWindow, leaving *memberRemoval) error {
+func (s *server) decommission(ctx context.Context, w *installWindow, leaving platform.Departure) error {
 	if err := s.boot(ctx, w); err != nil {
 		return err
 	}
@@ -154,7 +141,7 @@ func (s *server) decommission(ctx context.Context, w *installWindow, leaving *me
 	if err := w.checkDiskToErase(ctx, *w.finding); err != nil {
 		return err
 	}
-	unrecordedMember := leaving != nil && !w.record.hasSecrets()
+	unrecordedMember := leaving.IsMember() && !w.record.hasSecrets()
 	nodeIsElsewhere := !w.finding.Node && (w.newHardware() || unrecordedMember)
 	if nodeIsElsewhere && !w.Install {
 		return hints.With(errors.New("its disk has no node, so its secrets may be on the disk of another machine"),
@@ -166,10 +153,7 @@ func (s *server) decommission(ctx context.Context, w *installWindow, leaving *me
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if leaving != nil {
-		return leaving.remove(ctx)
-	}
-	return w.recordErasing(false)
+	return w.leave(ctx, leaving)
 }
 
 // assetsFor reads the machine's credentials only if it is installed again.
@@ -180,36 +164,24 @@ func (m *machine) assetsFor(ctx context.Context, e Erasure) (*installAssets, err
 	return m.rack.openAssets(ctx, m)
 }
 
-func (w *installWindow) describe(e Erasure, leaving *memberRemoval) string {
+func (w *installWindow) describe(e Erasure, leaving platform.Departure) string {
 	m := w.machine
 	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s).\n", m.Disk, m.Name, m.MAC)
 	if h := m.hardware; m.BMC != nil {
 		text += fmt.Sprintf("The BMC %s restarts its %s %s with the serial number %q, which is %s.\n", m.BMC.Address,
 			h.Manufacturer, h.Model, h.Serial, strings.ToLower(string(h.Power)))
 	}
-	switch {
-	case e.Abandon:
-		text += "The cluster is not asked. It may lose its quorum, and this may be the last copy of its data."
-	case leaving == nil:
-		text += "The machine is not a member of the cluster " + m.Config.ClusterName + "."
-	case leaving.beforeStop:
-		text += fmt.Sprintf("The member %s is removed from the cluster %s before the disk can be checked, because the "+
-			"cluster has no quorum while it is stopped.", leaving.Member, m.Config.ClusterName)
-	default:
-		text += fmt.Sprintf("When the installer has checked the disk, the member %s is removed from the cluster %s, "+
-			"which can lose it.", leaving.Member, m.Config.ClusterName)
+	if e.Abandon {
+		text += "The cluster is not asked. It may lose its quorum, and this may be the last copy of its data.\n"
 	}
-	if leaving != nil && leaving.Keep == 1 {
-		text += "\n" + removal.OneCopyWarning
-	}
-	for _, warning := range m.auditWarnings(e) {
-		text += "\n" + warning
+	for _, sentence := range leaving.Describe() {
+		text += sentence + "\n"
 	}
 	if w.enrolFirst {
-		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."
+		text += "The firmware gets the image's certificate before the disk can be checked, which locks encrypted data.\n"
 	}
 	if e.Replace {
-		text += "\nThe machine is then installed again, and gets its secrets once more."
+		text += "The machine is then installed again, and gets its secrets once more.\n"
 	}
-	return text
+	return strings.TrimSuffix(text, "\n")
 }

@@ -97,7 +97,7 @@ func TestEraseChangesNothingWithoutConsent(t *testing.T) {
 		c.Servers[2].Dies = time.Now().Add(-30 * time.Second)
 		return nil
 	}), "has no quorum", "--abandon")
-	s.Cluster = func() (quorum.API, error) { return nil, errors.New("no token") }
+	s.Guard = guardOf(s.Rack, func() (quorum.API, error) { return nil, errors.New("no token") })
 	wantError(t, erase(yes), "no token", "--abandon")
 
 	if len(c.Servers) != 3 || !bytes.Equal(before, b.content()) || b.node() == nil {

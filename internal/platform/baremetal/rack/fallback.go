@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // Firmware that ignores a boot method goes on to the disk, so the machine may be running a node or somebody's system
@@ -24,7 +25,7 @@ type trial struct {
 
 	// What the operator has agreed to, under "erase" and "replace".
 	erasure Erasure
-	leaving *memberRemoval
+	leaving platform.Departure
 }
 
 // untried returns the methods that have not failed in this run.
@@ -94,7 +95,7 @@ func (s *server) stopForNextMethod(ctx context.Context, w *installWindow) error 
 	if err != nil {
 		return err
 	}
-	var leaving *memberRemoval
+	var leaving platform.Departure = released{} // Only a machine without a node is restarted for an installation.
 	if w.Erase {
 		leaving, err = now.checkSecondStop(ctx, &w.trial)
 	} else {
@@ -114,16 +115,12 @@ func (s *server) stopForNextMethod(ctx context.Context, w *installWindow) error 
 		}
 		return s.stopForNextMethod(ctx, w) // The turn may have been long in coming.
 	}
-	erasure := w.trial.erasure
-	if now.node == nil { // Its audit log has ended with the first stop.
-		erasure.Audit = nil
-	}
 	// An installer that called from now on would lose its power, and its successor would count as an imitator.
 	s.dismiss(w.machine)
 	if s.loaded(w) {
 		err = errors.New("it is loading the installer after all")
 	} else {
-		err = now.stop(ctx, erasure, leaving)
+		err = now.stop(ctx, leaving)
 	}
 	if err != nil {
 		s.expect(w)
@@ -158,18 +155,10 @@ func (m *machine) checkSecondStart() error {
 	return m.checkRestart()
 }
 
-// checkSecondStop applies the rules of "erase" once more. It returns nil if the machine is not a member.
-func (m *machine) checkSecondStop(ctx context.Context, agreed *trial) (*memberRemoval, error) {
+// checkSecondStop applies the rules of "erase" once more.
+func (m *machine) checkSecondStop(ctx context.Context, agreed *trial) (platform.Departure, error) {
 	if err := m.checkErasure(agreed.erasure); err != nil {
 		return nil, err
 	}
-	leaving, err := m.planRemoval(ctx, agreed.erasure)
-	if leaving == nil {
-		return nil, err
-	}
-	sameMember := agreed.leaving != nil && !agreed.leaving.removed && agreed.leaving.Member == leaving.Member
-	if !sameMember || leaving.beforeStop {
-		return nil, fmt.Errorf("it is the member %s, and its cluster has changed since you agreed", leaving.Member)
-	}
-	return leaving, nil
+	return agreed.leaving.Replan(ctx, m.evidence())
 }

@@ -57,7 +57,9 @@ func TestEraseForATeardownDoesNotWaitForHolders(t *testing.T) {
 	s, _ := newCluster(t)
 	s.machines[2].node().Shares.Outstanding = []operator.OutstandingShare{{Owner: "carol", Kind: keyshares.UnsealKey}}
 	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, Confirm: yes}), "key shares of carol")
-	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, RisksShares: true, Confirm: yes}))
+	s.Guard = nil
+	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "no connection")
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, Confirm: yes}))
 	if !WasErased(s.Inventory, "m3") || HasSecrets(s.Inventory, "m3") || WasErased(s.Inventory, "m2") {
 		t.Error("the records do not show that only m3 was erased")
 	}

@@ -143,8 +143,8 @@ func (m *machine) checkRestart() error {
 		return hints.With(fmt.Errorf("it is on, and may be %s, which no machine block describes", m.outsiders[0].Name),
 			"correct the addresses in the inventory; if the machine's console shows that it is not in use, shut it down there")
 	}
-	if other := m.possibleEarlierNode(); other != nil && !m.canLoseAnyNode() {
-		return hints.With(fmt.Errorf("it is on, and may be the machine of %s, which the cluster cannot lose", other.Name),
+	if other := m.possibleEarlierNode(); other != nil {
+		return hints.With(fmt.Errorf("it is on, and may be the machine of %s", other.Name),
 			"restore rack.state; if the machine's console shows that it is not in use, shut it down there")
 	}
 	return m.checkPowerCut()
@@ -153,21 +153,6 @@ func (m *machine) checkRestart() error {
 // possibleEarlierNode is possibleOwner among the nodes that answer, and are too old to report their hardware.
 func (m *machine) possibleEarlierNode() *machine {
 	return m.possibleOwner(func(other *machine) bool { return other.node == nil || len(other.node.MACs) > 0 })
-}
-
-// canLoseAnyNode reports whether the voters that answer are a quorum even without one of them.
-func (m *machine) canLoseAnyNode() bool {
-	voters, answering := 0, 0
-	for _, member := range m.members {
-		if !member.Voter {
-			continue
-		}
-		voters++
-		if c := m.machineOf(member); c != nil && c.node != nil {
-			answering++
-		}
-	}
-	return answering-1 > voters/2
 }
 
 // checkUnseenEnrolment returns an error if the firmware must not be changed before the installer has seen the disk.

@@ -12,26 +12,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-func TestANonVoterThatMayBePromotedCountsAsAVoterWhileItIsStopped(t *testing.T) {
-	member := func(id string, voter, healthy bool) (m quorum.Member) {
-		m.ID, m.Voter, m.Healthy = id, voter, healthy
-		return m
-	}
-	for healthy, want := range map[bool]bool{true: false, false: true} {
-		state := quorum.State{Members: []quorum.Member{member("a", true, true), member("b", false, healthy)}}
-		if got := survivesStop(state, "b"); got != want {
-			t.Errorf("the non-voter is healthy: %t; the only voter survives its stop: %t", healthy, got)
-		}
-	}
-}
 
 func TestAnEarlierInstallerErasesNoNodeThatMayBeAnotherSilentMachines(t *testing.T) {
 	s := newSite(t, 2)

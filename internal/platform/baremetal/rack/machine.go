@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // controller is a [redfish.Machine], or a model of one.
@@ -145,17 +146,16 @@ func (s *observedState) refresh(ctx context.Context) {
 // setMembers takes a list of members, and asks those that the inventory lacks, whose hardware it may name by mistake.
 func (s *observedState) setMembers(ctx context.Context, members []operator.Member) {
 	s.members, s.outsiders = nil, nil
-	some := s.all[0]
 	for _, member := range members {
 		if member.NodeID == "" || slices.Contains(s.members, member) {
 			continue
 		}
 		s.members = append(s.members, member)
-		if some.machineOf(member) != nil {
+		if slices.ContainsFunc(s.all, func(m *machine) bool { return m.identity().Runs(member) }) {
 			continue
 		}
 		block := &inventory.Machine{Name: "the member at " + member.Host, Address: member.Host, Config: &node.Config{}}
-		s.outsiders = append(s.outsiders, &machine{Machine: block, observedState: s, rack: some.rack})
+		s.outsiders = append(s.outsiders, &machine{Machine: block, observedState: s, rack: s.all[0].rack})
 	}
 	_ = each(s.outsiders, func(m *machine) error {
 		m.node, m.nodeErr = m.ask(ctx)
@@ -206,30 +206,23 @@ func (m *machine) first(matches func(*machine) bool) *machine {
 	return nil
 }
 
-// machineOf returns the machine that a member is, by its id or else by the host of its Raft address, or nil.
-func (m *machine) machineOf(member operator.Member) *machine {
-	if byID := m.first(func(c *machine) bool { return c.nodeID() == member.NodeID }); byID != nil {
-		return byID
-	}
-	return m.first(func(c *machine) bool { return c.hasHost(member.Host) })
-}
-
-// listed reports whether a node or the cluster names the machine, or its address, as a member.
-func (m *machine) listed() bool {
-	return slices.ContainsFunc(m.members, func(member operator.Member) bool {
-		return member.NodeID == m.nodeID() || m.hasHost(member.Host)
-	})
-}
-
-// hasHost reports whether a host is one of the machine's addresses.
-func (m *machine) hasHost(host string) bool {
+// identity returns the id and the hosts under which a cluster may list the machine.
+func (m *machine) identity() platform.Machine {
 	hosts := []string{m.Address, node.Host(m.Config.ClusterAddr)}
 	sharedAPI := slices.ContainsFunc(m.others(), func(other *machine) bool { return other.Config.APIAddr == m.Config.APIAddr })
 	if !sharedAPI {
 		hosts = append(hosts, node.Host(m.Config.APIAddr))
 	}
-	return host != "" && slices.ContainsFunc(hosts, func(h string) bool { return strings.EqualFold(h, host) })
+	hosts = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
+	hasNodeID := func(id string) bool { return id != "" && id == m.nodeID() }
+	return platform.Machine{Name: m.Name, Address: m.Address, Hosts: hosts, HasNodeID: hasNodeID}
 }
+
+// listed reports whether a node or the cluster names the machine, or its address, as a member.
+func (m *machine) listed() bool { return slices.ContainsFunc(m.members, m.identity().Runs) }
+
+// hasHost reports whether a host is one of the machine's addresses.
+func (m *machine) hasHost(host string) bool { return m.identity().Runs(operator.Member{Host: host}) }
 
 // nodeID is the id that the node has now, or had last. It may be empty.
 func (m *machine) nodeID() string {

@@ -507,16 +507,16 @@ func (p *play) execute(d *desk, c command) error {
 	})
 	r := &Rack{Inventory: d.inventory, Image: p.site.Image, RootHash: rootHash, Ask: d.ask, connect: d.connect, listen: d.listen,
 		Limits: Limits{Parallel: 10, Wait: 10 * time.Minute, Grace: 2 * time.Minute, Quorum: time.Minute, Pace: 10 * time.Second},
-		Say:    func(name, sentence string) { p.locked(func() { p.note("  %s: %s", name, sentence) }) },
-		Cluster: func() (quorum.API, error) {
-			switch d.cluster {
-			case "right":
-				return d, nil
-			case "wrong":
-				return &named{quorumtest.New("x", "y", "z"), "test"}, nil
-			}
-			return nil, errors.New("VAULT_TOKEN is not set")
-		}}
+		Say:    func(name, sentence string) { p.locked(func() { p.note("  %s: %s", name, sentence) }) }}
+	r.Guard = guardOf(r, func() (quorum.API, error) {
+		switch d.cluster {
+		case "right":
+			return d, nil
+		case "wrong":
+			return &named{quorumtest.New("x", "y", "z"), "test"}, nil
+		}
+		return nil, errors.New("VAULT_TOKEN is not set")
+	})
 	var err error
 	if c.verb == "up" {
 		err = r.Up(ctx, Selection{Restart: c.restart})

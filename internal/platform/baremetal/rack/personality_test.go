@@ -28,7 +28,7 @@ func (s *site) formCluster() *named {
 		ids = append(ids, b.node().NodeID)
 	}
 	c := &named{quorumtest.New(ids...), "test"}
-	s.Cluster = func() (quorum.API, error) { return c, nil }
+	s.Guard = guardOf(s.Rack, func() (quorum.API, error) { return c, nil })
 	return c
 }
 

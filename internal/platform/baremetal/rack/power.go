@@ -12,12 +12,8 @@ import (
 
 // cutPower switches a machine off that has passed [machine.checkPowerCut]. The cut is itself the last test of the
 // inventory: if the wrong node falls silent, the machine gets its power back at once.
-func (m *machine) cutPower(ctx context.Context) error {
-	return m.cutPowerWhile(ctx, context.Background())
-}
-
-// cutPowerWhile fails with [redfish.ErrLate] if the BMC has not taken the request before permit ends.
-func (m *machine) cutPowerWhile(ctx, permit context.Context) error {
+// It fails with [redfish.ErrLate] if the BMC has not taken the request before permit ends.
+func (m *machine) cutPower(ctx, permit context.Context) error {
 	if m.bmc == nil {
 		return nil
 	}
@@ -74,9 +70,8 @@ func (m *machine) powerOnFromDisk(ctx context.Context) error {
 
 // wasInUse reports whether the machine was on when the run began, and not merely to be installed or erased.
 func (m *machine) wasInUse() bool {
-	decommissioned := m.record.Stage == erasing && !m.record.Leaving
 	forInstaller := m.record.Stage == started && !m.listed()
-	return !m.off() && !decommissioned && !forInstaller
+	return !m.off() && !m.record.hasLeft() && !forInstaller
 }
 
 // withdraw ends a window that has not changed the disk. It leaves the machine off, or running from its disk, as the run

@@ -21,11 +21,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // Rack acts on the machines of an inventory.
@@ -41,8 +41,9 @@ type Rack struct {
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
 	// Node returns the client of that node. It serves for certificates and key shares.
 	Node func(address string) (*nodeclient.Node, error)
-	// Cluster connects to the cluster with a token. Only the removal of a member depends on it. It may be nil.
-	Cluster func() (quorum.API, error)
+	// Guard decides whether a machine may be erased. Without it, only an [Erasure] with Abandon succeeds, and the caller must
+	// have saved what the disk holds.
+	Guard platform.Guard
 	// Say shows a printable sentence about a machine, or about the rack if the name is empty. Calls may overlap.
 	Say    func(name, sentence string)
 	Limits Limits

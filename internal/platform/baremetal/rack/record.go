@@ -54,6 +54,9 @@ func (r record) proven() bool { return r.hasSecrets() && (r.Installer != "" || r
 
 func (r record) hasNode(id string) bool { return id != "" && id == r.NodeID }
 
+// hasLeft reports whether the machine's erasure has got past the removal of its member.
+func (r record) hasLeft() bool { return r.Stage == erasing && !r.Leaving }
+
 // hasSecrets reports whether the machine's secrets are used up.
 func (r record) hasSecrets() bool { return r.Stage != "" && r.Stage != started }
 

@@ -19,19 +19,3 @@ func (r *Rack) inUseHint() string {
 	}
 	return hint + ", or cut its power with imagebuild rack up --restart"
 }
-
-// connectionHint is for a request to the cluster that has failed.
-func (r *Rack) connectionHint() string {
-	if r.Dir != "" {
-		return "check the cluster with " + r.Dir.Command("status")
-	}
-	return "check VAULT_ADDR, VAULT_CACERT and VAULT_TOKEN"
-}
-
-// wrongClusterHint is for a server that belongs to another cluster than the machines.
-func (r *Rack) wrongClusterHint() string {
-	if r.Dir != "" {
-		return "check the addresses and cluster_name in " + r.Inventory.Path
-	}
-	return "check that VAULT_ADDR names the machines' cluster"
-}

@@ -13,9 +13,7 @@ func TestRemediesForADirectoryNameOnlyWhatUpUses(t *testing.T) {
 	if got, want := r.replaceCommand("m1"), "imagebuild up prod --replace-machine m1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	for _, hint := range []string{r.inUseHint(), r.connectionHint(), r.wrongClusterHint()} {
-		if strings.Contains(hint, "VAULT_") || strings.Contains(hint, "imagebuild rack") {
-			t.Errorf("the hint is for the rack commands: %s", hint)
-		}
+	if hint := r.inUseHint(); strings.Contains(hint, "VAULT_") || strings.Contains(hint, "imagebuild rack") {
+		t.Errorf("the hint is for the rack commands: %s", hint)
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -34,8 +35,10 @@ import (
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
+	"github.com/strongroom/strongroom/internal/reconcile/departure"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -120,6 +123,7 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 	s.Rack = &Rack{Image: image, RootHash: rootHash, Ask: s.ask,
 		Say:    func(name, sentence string) { fmt.Fprintf(&s.said, "%s: %s\n", name, sentence) },
 		Limits: Limits{Parallel: 10, Wait: time.Minute, Grace: time.Minute, Quorum: time.Second, Pace: 20 * time.Millisecond}}
+	s.Guard = guardOf(s.Rack, func() (quorum.API, error) { return nil, errors.New("there is no cluster") })
 	options = append(options, make([]bmctest.Options, machines)...)
 	for i := range machines {
 		s.machines = append(s.machines, s.newBox(fmt.Sprint("m", i+1), byte(i+1), options[i]))
@@ -131,6 +135,12 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 	})
 	s.load()
 	return s
+}
+
+// guardOf returns the guard that the rack commands use.
+func guardOf(r *Rack, connect func() (quorum.API, error)) departure.Guard {
+	return departure.Guard{Connect: connect, Audit: &removal.Audit{},
+		Removal: removal.Removal{By: "imagebuild rack", Pace: r.Limits.Pace, Timeout: r.Limits.Quorum}}
 }
 
 // bake writes a bundle whose disk image has a real partition table.

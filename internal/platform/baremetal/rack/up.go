@@ -158,7 +158,7 @@ func (s *server) examine(ctx context.Context, w *installWindow) error {
 	if err := s.planFirstBoot(ctx, w); err != nil {
 		return err
 	}
-	if err := w.cutPower(ctx); err != nil {
+	if err := w.cutPower(ctx, context.Background()); err != nil {
 		return err
 	}
 	return s.boot(ctx, w)
