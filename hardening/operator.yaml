@@ -3,10 +3,8 @@ parameters:
   - name: operator_port
     type: port
     default: "9811"
-    yields: true
     description: >
-      The port of the operator's API, which is open only on nodes with an operator block in node.hcl. If another
-      parameter has the default's value, the default is the next free port.
+      The port of the operator's API, which is open only on nodes with an operator block in node.hcl.
 controls:
   - id: operator-api-confined
     title: The listener of the operator's API has no privileges

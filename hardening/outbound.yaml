@@ -3,10 +3,9 @@ parameters:
   - name: resolver_port
     type: port
     default: "9853"
-    yields: true
     description: >
       The port on loopback to which the firewall redirects DNS queries, on nodes that allow outbound connections by name
-      or port. If another parameter has the default's value, the default is the next free port.
+      or port.
 controls:
   - id: outbound-limited
     title: No outbound rule allows every address

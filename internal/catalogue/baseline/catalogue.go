@@ -27,7 +27,6 @@ type Catalogue struct {
 	guideLines []int         // line of each item
 	entries    []entry
 	declared   map[string]string // "family memory", "parameter console" → position
-	siteNames  map[string]string // the stored names of a site's parameters, by the names that the catalogue uses too
 	notices    []string          // about what a site's file probably does not mean
 	units      fs.FS             // unit files and other files that are copied to nodes unchanged
 }
@@ -165,7 +164,7 @@ func (c *Catalogue) parseFile(name string, content []byte, familyRule func(file,
 func (c *Catalogue) declare(what, name, at string) []error {
 	key := what + " " + name
 	if before, taken := c.declared[key]; taken {
-		return []error{fmt.Errorf("%s: %s %q already exists at %s", at, what, name, before)}
+		return []error{fmt.Errorf("%s: %s %q already exists at %s: rename it", at, what, name, before)}
 	}
 	c.declared[key] = at
 	return nil
@@ -298,7 +297,7 @@ func (c *Catalogue) validate(from int) []error {
 	for _, e := range c.entries {
 		at := place(e.file, e.line)
 		if before, ok := seen[e.id]; ok {
-			errs = append(errs, fmt.Errorf("%s: control %q already exists at %s", at, e.id, before))
+			errs = append(errs, fmt.Errorf("%s: control %q already exists at %s: rename it", at, e.id, before))
 		}
 		seen[e.id] = at
 	}
@@ -315,7 +314,6 @@ func (c *Catalogue) validate(from int) []error {
 			}
 		}
 	}
-	yieldPorts(c.Parameters, nil, params)
 	if err := portsApart(c.Parameters, params); err != nil {
 		errs = append(errs, err)
 	}
@@ -393,7 +391,7 @@ func (c *Catalogue) validateEntry(e entry, params map[string]string) []error {
 	}
 	vars, err := c.variablesWhere(params, e.when)
 	if err == nil {
-		_, err = e.control(c.variablesFor(e, vars))
+		_, err = e.control(vars)
 	}
 	if err != nil {
 		complain(err)
@@ -408,7 +406,7 @@ func (c *Catalogue) validateEntry(e entry, params map[string]string) []error {
 			errs = append(errs, fmt.Errorf("%s: %w", place(e.file, r.node.Line), err))
 			continue
 		}
-		res, err := decodeResource(r.node, c.variablesFor(e, vars))
+		res, err := decodeResource(r.node, vars)
 		if err != nil {
 			errs = append(errs, inFile(e.file, err))
 			continue

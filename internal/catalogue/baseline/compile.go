@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
 
@@ -52,7 +53,6 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 		if !e.applies(resolved) {
 			continue
 		}
-		vars := c.variablesFor(e, vars)
 		ctl, err := e.control(vars)
 		if err != nil {
 			return nil, fmt.Errorf("%s: control %q: %w", place(e.file, e.line), e.id, err)
@@ -84,20 +84,22 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.yield(statements)
-	if err := statedOnce(statements, resolved); err != nil {
+	if err := statedOnce(statements); err != nil {
 		return nil, err
 	}
-	return b, b.complete()
+	tree, err := b.render()
+	if err != nil {
+		return nil, err
+	}
+	if err := checkClashes(statements, tree, resolved); err != nil {
+		return nil, err
+	}
+	b.complete(tree.Fragments())
+	return b, nil
 }
 
 // complete gives the resources that depend on the files of the overlay what they need.
-func (b *Baseline) complete() error {
-	tree, err := b.render()
-	if err != nil {
-		return err
-	}
-	files := tree.Fragments()
+func (b *Baseline) complete(files []overlay.Fragment) {
 	for _, c := range b.Controls {
 		for i, r := range c.Resources {
 			if incomplete, ok := r.(control.Completer); ok {
@@ -105,7 +107,6 @@ func (b *Baseline) complete() error {
 			}
 		}
 	}
-	return nil
 }
 
 // ErrStatedTwice reports that two controls contain the same resource.
@@ -118,8 +119,8 @@ type statement struct {
 	resource       control.Resource
 }
 
-// statedOnce refuses two resources with the same key, unless one is the catalogue's and the other can stand beside it.
-func statedOnce(statements []statement, p control.Profile) error {
+// statedOnce refuses two resources with the same key, unless a site repeats one of the catalogue with the same fields.
+func statedOnce(statements []statement) error {
 	last := map[control.Key]statement{}
 	for _, s := range statements {
 		key := s.resource.Key()
@@ -128,25 +129,13 @@ func statedOnce(statements []statement, p control.Profile) error {
 		if !taken {
 			continue
 		}
-		followsCatalogue := s.site && !other.site
-		if !followsCatalogue || !canStandBeside(s.resource, other.resource, p) {
-			return fmt.Errorf("%s: %w: %s is in control %s and in control %s (%s)", s.place, ErrStatedTwice, key, s.control, other.control, other.place)
+		repeatsCatalogue := s.site && !other.site && reflect.DeepEqual(s.resource, other.resource)
+		if !repeatsCatalogue {
+			return fmt.Errorf("%s: %w: %s is in control %s and in control %s (%s): rename or remove it",
+				s.place, ErrStatedTwice, key, s.control, other.control, other.place)
 		}
 	}
 	return nil
-}
-
-// canStandBeside reports whether a site may state a resource with the key of one of the catalogue, which it may have done before the catalogue
-// did. Both are verified, so neither weakens the other.
-func canStandBeside(theirs, ours control.Resource, p control.Profile) bool {
-	if reflect.DeepEqual(theirs, ours) {
-		return true
-	}
-	onlyChecks := func(r control.Resource) bool {
-		files, err := r.Render(p)
-		return err == nil && len(files) == 0
-	}
-	return !reserved("resource", ours.Key().String()) && (onlyChecks(theirs) || onlyChecks(ours))
 }
 
 // control returns the control with resolved texts, without its resources.
@@ -177,7 +166,6 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 	d, err := distribution.Find(p.Layout, p.Distribution)
 	errs = append(errs, err, checkContainer(p))
 
-	p.Parameters = c.WithStoredNames(p.Parameters)
 	values := map[string]string{}
 	declared := map[string]bool{}
 	for _, param := range c.Parameters {
@@ -190,7 +178,6 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 			}
 		}
 	}
-	yieldPorts(c.Parameters, p.Parameters, values)
 	errs = append(errs, portsApart(c.Parameters, values), checkRequired(c.Parameters, values))
 	for _, name := range slices.Sorted(maps.Keys(p.Parameters)) {
 		if !declared[name] {

@@ -154,7 +154,6 @@ func (doc documentJSON) baseline() (*Baseline, error) {
 		return nil, errors.New("no controls")
 	}
 	b := &Baseline{Profile: doc.Profile}
-	separateEarlierParameters(b.Profile.Parameters)
 	if doc.Guide != nil {
 		b.Guide = *doc.Guide
 	}

@@ -32,9 +32,6 @@ type Parameter struct {
 	Within []string `yaml:"within"`
 	// HTTPS lets a port be 443 or 444, although these are privileged.
 	HTTPS bool `yaml:"https"`
-	// Yields makes the default of a port move to the next free one, so that a new parameter breaks no profile that
-	// already uses the port.
-	Yields bool `yaml:"yields"`
 	// Requires names the parameters that must differ from their defaults if this one does.
 	Requires []string `yaml:"requires"`
 	// When selects the profiles that support other values than the default. Otherwise is the reason why others do not.
@@ -169,6 +166,9 @@ func (p *Parameter) validate() error {
 	}
 	if !parameterName().MatchString(p.Name) {
 		complain("name: must be lower-case words with underscores")
+	}
+	if p.Name == privilegedPort {
+		complain("name: a built-in condition has this name: rename the parameter")
 	}
 	if (p.Type == "string") != (len(p.OneOf) > 0 || p.Pattern != "") || len(p.OneOf) > 0 && p.Pattern != "" {
 		complain("type string requires either one_of or pattern; other types have neither")
@@ -371,20 +371,6 @@ func (p *Parameter) Shown(value string) string {
 	return value
 }
 
-// yieldPorts applies [Parameter.Yields] to the parameters that a profile does not set.
-func yieldPorts(parameters []Parameter, set, values map[string]string) {
-	for _, p := range parameters {
-		if _, given := set[p.Name]; given || !p.Yields {
-			continue
-		}
-		for port, _ := strconv.Atoi(p.Default); slices.ContainsFunc(parameters, func(other Parameter) bool {
-			return other.Type == "port" && other.Name != p.Name && values[other.Name] == values[p.Name]
-		}); port++ {
-			values[p.Name] = strconv.Itoa(port + 1)
-		}
-	}
-}
-
 // portsApart rejects parameters with the same port, because only one of the services could listen.
 func portsApart(parameters []Parameter, values map[string]string) error {
 	taken := map[string]string{}
@@ -395,7 +381,7 @@ func portsApart(parameters []Parameter, values map[string]string) error {
 		}
 		for port := range strings.FieldsSeq(values[p.Name]) {
 			if other, twice := taken[port]; twice {
-				errs = append(errs, &ValueError{p.Name, fmt.Errorf("port %s is already used by %s", port, other)})
+				errs = append(errs, &ValueError{p.Name, fmt.Errorf("port %s is already used by %s: set one of the two to another port", port, other)})
 			}
 			taken[port] = p.Name
 		}

@@ -52,8 +52,7 @@ func setBy(text string) map[string]bool {
 func (c *Catalogue) scriptNotices() []string {
 	builtIn := map[string]bool{}
 	for _, p := range c.Parameters[:c.builtIn] {
-		_, isHidden := c.siteNames[p.Name]
-		builtIn[p.Name] = !isHidden
+		builtIn[p.Name] = true
 	}
 	var notices []string
 	var look func(file string, n *yaml.Node)

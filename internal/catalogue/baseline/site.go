@@ -3,6 +3,7 @@ package baseline
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/lazy"
@@ -36,13 +37,15 @@ func siteFamily(_, family string) error {
 }
 
 // With returns the catalogue with additional site controls, which are written and checked like those of the catalogue. They need a reference in
-// guide or refs. They may use any name that is not reserved, and may repeat a resource of the catalogue with the same fields.
+// guide or refs. They may use no name of the catalogue, but may repeat one of its resources with the same fields.
 func (c *Catalogue) With(files ...File) (*Catalogue, error) {
 	if len(files) == 0 {
 		return c, nil
 	}
 	all := *c
-	all.entries, all.Parameters, all.declared = slices.Clone(c.entries), slices.Clone(c.Parameters), c.reservedDeclarations()
+	all.entries = slices.Clone(c.entries)
+	all.Parameters = slices.Clone(c.Parameters)
+	all.declared = maps.Clone(c.declared)
 	all.notices = slices.Clone(c.notices)
 	all.builtIn = len(c.Parameters)
 	var errs []error
@@ -52,8 +55,6 @@ func (c *Catalogue) With(files ...File) (*Catalogue, error) {
 	for i := len(c.entries); i < len(all.entries); i++ {
 		all.entries[i].site = true
 	}
-	all.yieldControls()
-	all.separateParameters()
 	errs = append(errs, all.validate(len(c.entries))...)
 	if err := errors.Join(errs...); err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func (t *Tree) Add(owner string, f Fragment) error {
 	}
 	if have, ok := t.byPath[f.Path]; ok {
 		if !same(have.Fragment, f) {
-			return fmt.Errorf("conflict at %s: %s and %s render different files", f.Path, have.owner, owner)
+			return fmt.Errorf("conflict at %s: %s and %s render different files: rename one of the files", f.Path, have.owner, owner)
 		}
 		return nil
 	}

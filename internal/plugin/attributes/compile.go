@@ -3,7 +3,6 @@ package attributes
 import (
 	"cmp"
 
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -31,24 +30,6 @@ func (c *Hardening) Defaults(wrong *packer.Errors) {
 	packer.CheckQuoted(wrong, "image_version", c.ImageVersion)
 }
 
-// SeparateSiteParameters renames the parameters of the site controls whose names the catalogue uses too, so that whoever reads or sets a parameter
-// afterwards gets the catalogue's. Compile reports the errors.
-func (c *Hardening) SeparateSiteParameters(load func() (*baseline.Catalogue, error)) {
-	files, err := baseline.ReadFiles(c.SiteControls, text.ReadFile)
-	if err != nil || len(files) == 0 {
-		return
-	}
-	catalogue, err := load()
-	if err != nil {
-		return
-	}
-	catalogue, err = catalogue.With(files...)
-	if err != nil {
-		return
-	}
-	c.Parameters = catalogue.WithStoredNames(c.Parameters)
-}
-
 // Compile resolves the baseline and renders the overlay: a parameter that does not exist is
 // found by `packer validate`.
 func (c *Hardening) Compile(load func() (*baseline.Catalogue, error), layout, distribution string, wrong *packer.Errors) Compiled {
@@ -57,7 +38,6 @@ func (c *Hardening) Compile(load func() (*baseline.Catalogue, error), layout, di
 		wrong.Add("catalogue", "%w", err)
 		return Compiled{}
 	}
-	c.SeparateSiteParameters(load)
 	choice := profile.Choice{
 		Profile: c.Profile, Layout: layout, Distribution: distribution, Parameters: c.withPrograms(wrong), NodeConfigCA: c.NodeConfigCA,
 		SiteControls: c.SiteControls, Waivers: c.Waivers,

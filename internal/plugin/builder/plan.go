@@ -64,7 +64,6 @@ func (c *Config) plan(load func() (*baseline.Catalogue, error)) (plan, error) {
 	c.Distribution = cmp.Or(c.Distribution, "debian/trixie")
 	c.Architecture = cmp.Or(c.Architecture, image.AMD64)
 	c.Defaults(&wrong)
-	c.SeparateSiteParameters(load)
 	c.DataPartitionSize = cmp.Or(c.DataPartitionSize, c.defaultSizes().data)
 	c.OutputDirectory = cmp.Or(c.OutputDirectory, "output-"+c.PackerBuildName)
 	c.CacheDirectory = cmp.Or(c.CacheDirectory, packer.CacheDir("image"))

@@ -1,12 +1,8 @@
 package builder
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/strongroom/strongroom/hardening"
 )
 
 func TestBlockSlotsSelectsTheLayoutAndTheControls(t *testing.T) {
@@ -46,36 +42,6 @@ func TestBlockSlotsRefusesWhatCannotWork(t *testing.T) {
 		}
 		if _, err := prepare(t, raw); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want %q", err, says)
-		}
-	}
-}
-
-func TestASiteParameterNamedSlotsHasNothingToDoWithTheBlock(t *testing.T) {
-	site := filepath.Join(t.TempDir(), "site.yaml")
-	const controls = `family: acme
-parameters: [{name: slots, type: number, default: "1", least: 1, most: 9, description: The slots of our HSM.}]
-controls:
-  - {id: acme-hsm, title: The HSM has its slots, severity: should, stage: boot, refs: [ACME], rationale: We need them.,
-     resources: [{file: {path: /etc/hsm, mode: "0644", uid: 0, gid: 0, content: "slots ${slots}"}}]}
-`
-	if err := os.WriteFile(site, []byte(controls), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		theirs, ours string
-		block        any
-	}{{"2", "1", nil}, {"4", "2", map[string]any{}}} {
-		b := &Builder{Catalogue: hardening.Load}
-		_, warnings, err := b.Prepare(with(map[string]any{"slots": c.block, "signing": map[string]any{"key": "key.pem"},
-			"site_controls": []string{site}, "parameters": map[string]string{"slots": c.theirs}}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(warnings) != 1 || !strings.Contains(warnings[0], "site_slots") {
-			t.Errorf("the warnings are %q", warnings)
-		}
-		if got := b.plan.spec.Parameters; got["site_slots"] != c.theirs || got["slots"] != c.ours {
-			t.Errorf("the site has %q slots, and the disk has %q; want %s and %s", got["site_slots"], got["slots"], c.theirs, c.ours)
 		}
 	}
 }

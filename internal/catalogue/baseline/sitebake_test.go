@@ -13,16 +13,19 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// The site controls in this file compiled and passed with the first release.
-
-// withResources compiles a site control, whose first resource is at line 10.
-func withResources(t *testing.T, p control.Profile, resources ...string) *baseline.Baseline {
+// compileResources compiles a site control, whose first resource is at line 10.
+func compileResources(t *testing.T, p control.Profile, resources ...string) (*baseline.Baseline, error) {
 	t.Helper()
 	text := "family: acme\ncontrols:\n  - id: acme-own\n    title: Ours\n    severity: must\n    stage: boot\n    refs: [ACME 1]\n    rationale: We need it.\n" +
 		"    resources:\n      - " + strings.Join(resources, "\n      - ") + "\n"
 	c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(text)})
 	must.NoError(t, err)
-	b, err := c.Compile(p)
+	return c.Compile(p)
+}
+
+func withResources(t *testing.T, p control.Profile, resources ...string) *baseline.Baseline {
+	t.Helper()
+	b, err := compileResources(t, p, resources...)
 	must.NoError(t, err)
 	return b
 }
@@ -74,7 +77,7 @@ func TestTheBakeAcceptsWhatASiteControlStates(t *testing.T) {
 	}
 }
 
-func TestTheBakeStillRefusesWhatNoReleaseAllowed(t *testing.T) {
+func TestTheBakeRefusesUnsafeSiteControls(t *testing.T) {
 	const units = "/usr/lib/systemd/system/"
 	for want, resources := range map[string][]string{
 		"vault-environment-clean: vault.service environment: VAULT_TOKEN (": {serverSettings("a", "Environment: A=1 VAULT_TOKEN=x")},
@@ -172,7 +175,6 @@ func TestAWaiverMayEndWithATicketNumber(t *testing.T) {
 	}
 }
 
-// Sites masked units by themselves before the catalogue did.
 func TestASiteControlMayRepeatAResourceOfTheCatalogue(t *testing.T) {
 	p := checktest.Profile()
 	p.Layout = "installed"

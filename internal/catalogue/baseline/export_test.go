@@ -1,3 +1,0 @@
-package baseline
-
-var Reserved = reserved
