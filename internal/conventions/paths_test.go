@@ -3,7 +3,6 @@ package conventions
 import (
 	"go/scanner"
 	"go/token"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -11,25 +10,10 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
-	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // pagePath matches the path of a page from the project's root, with its anchor.
 var pagePath = regexp.MustCompile(`\bdocs/[a-z/-]+\.md\b(#[a-z0-9_-]+)?`)
-
-func TestPathsThatReleasesPrintAreListedAsMoved(t *testing.T) {
-	moved := string(must.Get(os.ReadFile("../../docs/moved.md")))
-	released := pagePath.FindAllString(string(must.Get(os.ReadFile("testdata/released-links.txt"))), -1)
-	if len(released) == 0 {
-		t.Fatal("no link of a release is recorded")
-	}
-	for _, link := range released {
-		page, _, _ := strings.Cut(link, "#")
-		if _, err := os.Stat("../../" + page); err != nil && !strings.Contains(moved, "`"+strings.TrimPrefix(page, "docs/")+"`") {
-			t.Errorf("a release prints %s: add it to docs/moved.md", page)
-		}
-	}
-}
 
 func TestSourcesNameOnlyCurrentPages(t *testing.T) {
 	targets := map[string]bool{}

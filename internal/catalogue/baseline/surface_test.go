@@ -9,11 +9,11 @@ import (
 )
 
 // A baseline lies on nodes for years, and hostcheck is newer or older than it: kinds keep their fields.
-func TestSurface(t *testing.T) {
+func TestBaselinesKeepTheirFields(t *testing.T) {
 	all := surface.Promises{Schema: "document"}
-	surface.Fields(all, Schema, reflect.TypeFor[documentJSON](), "json")
+	surface.Fields(all, Schema, reflect.TypeFor[documentJSON]())
 	for _, k := range resource.Kinds {
-		surface.Fields(all, Schema+" "+k.Name, reflect.TypeOf(k.New()), "json")
+		surface.Fields(all, Schema+" "+k.Name, reflect.TypeOf(k.New()))
 	}
 	surface.Keep(t, "baseline", all)
 }

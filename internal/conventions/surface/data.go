@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// Data is a file as a release wrote it: [First], or the one that its directory is named after. It never changes: what such a file holds, every later release reads.
+// Data is a file as a release wrote it: 0.1.0, or the one that its directory is named after. It never changes: what such a file holds, every later release reads.
 func Data(t testing.TB, name string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(t), "internal/conventions/surface/testdata/data", name))

@@ -10,15 +10,14 @@ import (
 // mayBeMissing ends the meaning of a field that is not in every document.
 const mayBeMissing = ", may be missing"
 
-// Fields adds what a document of a type has, by the tags of its structs ("json", "yaml"): "strongroom.report/v1 controls[].id" is string.
-func Fields(all Promises, document string, t reflect.Type, tag string) {
-	f := fields{all, tag, map[reflect.Type]bool{}}
+// Fields adds what a document of a type has, in JSON: "strongroom.baseline/v1 controls[].id" is string.
+func Fields(all Promises, document string, t reflect.Type) {
+	f := fields{all, map[reflect.Type]bool{}}
 	f.of(document+" ", t)
 }
 
 type fields struct {
 	all    Promises
-	tag    string
 	inside map[reflect.Type]bool // a type that holds itself ends there
 }
 
@@ -32,7 +31,7 @@ func (f fields) of(at string, t reflect.Type) {
 	f.inside[t] = true
 	defer delete(f.inside, t)
 	for field := range t.Fields() {
-		name, options, _ := strings.Cut(field.Tag.Get(f.tag), ",")
+		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		switch {
 		case field.Anonymous && name == "":
 			f.of(at, field.Type)

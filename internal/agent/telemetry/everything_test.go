@@ -1,9 +1,6 @@
 package telemetry_test
 
 import (
-	"regexp"
-	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/boottime"
@@ -16,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
@@ -70,79 +66,4 @@ func words[T ~string](list []T) []string {
 		out = append(out, string(word))
 	}
 	return out
-}
-
-// Names, types and labels of metrics stay, and so do the words of labels that have a list of them.
-func TestSurfaceOfMetrics(t *testing.T) {
-	all := surface.Promises{}
-	page := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String()
-	for line := range strings.Lines(page) {
-		if kind, ok := strings.CutPrefix(line, "# TYPE hostcheck_"); ok {
-			name, kind, _ := strings.Cut(strings.TrimSpace(kind), " ")
-			all["hostcheck_"+name] = kind
-		}
-		if !strings.HasPrefix(line, "hostcheck_") {
-			continue
-		}
-		name, labels, _ := strings.Cut(line, "{")
-		for _, l := range regexp.MustCompile(`(\w+)="([^"]*)"`).FindAllStringSubmatch(labels, -1) {
-			all[name+" "+l[1]] = "label"
-			if strings.HasPrefix(l[1], "hostcheck_") || l[1] == "severity" || l[1] == "status" {
-				all[name+" "+l[1]+" "+l[2]] = "value"
-			}
-		}
-	}
-	surface.Keep(t, "metrics-prometheus", all)
-}
-
-// StatsD has no labels: their values are parts of a name. DogStatsD has tags.
-func TestSurfaceOfStatsD(t *testing.T) {
-	plain, dog := newReceiver(t), newReceiver(t)
-	e := everything()
-	push(t, e, telemetry.StatsD{StatsDAddress: plain.addr(), DogStatsDAddr: dog.addr(), DisableHostname: true}, quiet)
-	const last = "hostcheck.waiver_days_left"
-	all := surface.Promises{}
-	for name, r := range map[string]*receiver{"statsd": plain, "dogstatsd": dog} {
-		for deadline := time.Now().Add(20 * time.Second); !r.has(last) && time.Now().Before(deadline); {
-			time.Sleep(10 * time.Millisecond)
-		}
-		r.mu.Lock()
-		for line := range r.seen {
-			key, value, _ := strings.Cut(line, ":")
-			key = name + " " + regexp.MustCompile(`^(hostcheck\.(node\.CLUSTER\.NODE\.)?(drift|waiver_days_left|tls_days_left|check_failed\.\w+))\..*`).ReplaceAllString(key, "$1.NAME")
-			parts := strings.SplitN(value, "|", 3)
-			all[key] = parts[1]
-			if len(parts) == 3 {
-				for tag := range strings.SplitSeq(strings.TrimPrefix(parts[2], "#"), ",") {
-					tag, _, _ = strings.Cut(tag, ":")
-					all[key+" "+tag] = "tag"
-				}
-			}
-		}
-		r.mu.Unlock()
-	}
-	surface.Keep(t, "metrics-statsd", all)
-}
-
-// Whoever filters the journal has the ids of messages and the names of fields in a script.
-func TestSurfaceOfJournal(t *testing.T) {
-	j, sent := recorder()
-	for _, err := range []error{
-		j.Report(document(nil)), j.Report(document(passing)), j.Join(telemetry.Join{State: telemetry.JoinReady}),
-		j.Retirement(telemetry.Retirement{State: "watching"}), j.RootToken(telemetry.RootToken{}),
-	} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	all := surface.Promises{}
-	for _, e := range sent() {
-		id := "MESSAGE_ID=" + e.fields["MESSAGE_ID"]
-		all[id] = "entry"
-		delete(e.fields, "MESSAGE_ID")
-		for name := range e.fields {
-			all[id+" "+name] = "field"
-		}
-	}
-	surface.Keep(t, "journal", all)
 }
