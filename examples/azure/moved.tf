@@ -1,4 +1,5 @@
-# For a cluster that this example created before it called the module. A new cluster does not need this file.
+# These blocks migrate a state whose resources are outside module.vault. Without them, Terraform would plan to destroy that
+# cluster. A new cluster does not need this file.
 
 moved {
   from = azapi_resource.nodes
