@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
@@ -24,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/statement"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // A node keeps the baseline of its image while its hostcheck may be newer: it reads the baseline whole, finds the digest that was signed,
@@ -54,6 +57,20 @@ func TestOldBaseline(t *testing.T) {
 	now := report.New(check.Run(t.Context(), b, digest, recording, control.StageBoot, check.Options{Now: func() time.Time { return then.Started }}), "")
 	if now.Baseline != then.Baseline || now.Verdict != then.Verdict || !reflect.DeepEqual(now.Summary, then.Summary) {
 		t.Errorf("baseline %s, verdict %s, %v; it was %s, %s, %v", now.Baseline, now.Verdict, now.Summary, then.Baseline, then.Verdict, then.Summary)
+	}
+}
+
+func TestOldCapturesAndTheirBaselinesOpen(t *testing.T) {
+	decoder := must.Get(zstd.NewReader(nil))
+	defer decoder.Close()
+	for _, sample := range []string{"f9090bda/capture.json.zst", "14af6f49/capture.json.zst", "cbeeee6f/capture.json.zst"} {
+		recording := must.Get(capture.ReplayBytes(must.Get(decoder.DecodeAll(surface.Data(t, sample), nil))))
+		text := must.Get(recording.ReadFile(baseline.Path))
+		b, _, err := baseline.DecodeBytes(text)
+		must.NoError(t, err)
+		if !bytes.Equal(must.Get(b.JSON()), text) {
+			t.Errorf("the baseline in %s is not read whole", sample)
+		}
 	}
 }
 

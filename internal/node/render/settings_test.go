@@ -200,12 +200,7 @@ func TestEarlierBaselinesGetOnlyWhatTheyAllow(t *testing.T) {
 				}
 			}
 			_, err := rendered(t, b, "server { ui = true }")
-			isRefusedAsOlder := err != nil && strings.Contains(err.Error(), "older than the server block")
-			isAsExpected := err == nil
-			if slices.Contains([]string{"f9a2ad0", "f9090bda"}, release.Commit) {
-				isAsExpected = isRefusedAsOlder
-			}
-			if accepted < 30 || !isAsExpected {
+			if accepted < 30 || err != nil {
 				t.Errorf("%s %s: %d settings are accepted, and ui: %v", release.Commit, name, accepted, err)
 			}
 		}
