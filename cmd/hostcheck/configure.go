@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/vault/collector"
@@ -124,7 +125,7 @@ func configureOptions() (configure.Options, error) {
 		Server:      product,
 		Baked:       baked,
 		Memory:      func() uint64 { return memoryToTuneFor(b, product, log) },
-		Firewall:    configure.Nftables{},
+		Firewall:    firewall.Nftables{},
 		Accept:      configure.AcceptAddresses,
 		Resolve:     addresstemplate.Resolver{Proc: "/proc"}.Resolve,
 		Issue:       issuer.Certificate,

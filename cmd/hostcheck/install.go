@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
-	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/source"
@@ -202,7 +202,7 @@ func (in installation) downloadTo(ctx context.Context, disk *install.Device) err
 		return err
 	}
 	in.log(fmt.Sprintf("writing %s to %s (%s)", in.order.URL, disk.Name(), in.order.Disk))
-	download := install.Download{Order: in.order, Fetcher: fetch.Fetcher{Allow: configure.Nftables{}.Allow}, Roots: roots,
+	download := install.Download{Order: in.order, Fetcher: fetch.Fetcher{Allow: firewall.Nftables{}.Allow}, Roots: roots,
 		Log: in.log}
 	return install.Retry(ctx, in.pause, in.log, func() error {
 		return install.Write(ctx, disk, disk.Size(), in.order.Image, download.Fetch, in.log)
@@ -216,7 +216,7 @@ func (in installation) callRack(ctx context.Context) (*install.Rack, datadisk.Se
 		return nil, datadisk.Selector{}, err
 	}
 	rack := &install.Rack{Root: "/", Dir: installDir, Order: in.order, RootHash: in.rootHash, SeedKeys: keys,
-		Fetcher: fetch.Fetcher{Allow: configure.Nftables{}.Allow}, After: in.pause, Log: in.log}
+		Fetcher: fetch.Fetcher{Allow: firewall.Nftables{}.Allow}, After: in.pause, Log: in.log}
 	selector, err := rack.Begin(ctx)
 	return rack, selector, err
 }

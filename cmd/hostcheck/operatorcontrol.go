@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 )
 
 // changeCommands are the hidden commands of the units that change a node.
@@ -41,7 +41,7 @@ func changeCommands() []*cobra.Command {
 func nodeToChange(log *slog.Logger) *change.Node {
 	return &change.Node{
 		Root: "/", Server: thisNode(log).server, Units: &agent.Systemd{}, Limits: change.DefaultLimits,
-		Firewall: configure.Nftables{}, AgentPort: thisNode(log).agentPort,
+		Firewall: firewall.Nftables{}, AgentPort: thisNode(log).agentPort,
 		Data: func(ctx context.Context, q raftdata.Request) (raftdata.State, error) {
 			return raftdata.Call(ctx, raftdata.Socket, q)
 		},

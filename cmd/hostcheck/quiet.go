@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
 
@@ -25,7 +25,7 @@ func newQuietWatch(own baked, credentials string, session *cluster.Session, log 
 		o := agent.JoinOptions(id, own.server, own.serverAddr(), credentials, session, slog.New(slog.DiscardHandler))
 		o.Discover = own.discover(log)
 		joiner := cluster.New(o)
-		return joiner, joiner.Agents(ctx, own.agentPort, configure.Nftables{}.IsPeer), nil
+		return joiner, joiner.Agents(ctx, own.agentPort, firewall.Nftables{}.IsPeer), nil
 	}
 	lastRequest := func(activeSince time.Time) time.Time {
 		if sealhealth.Last("/").Fails() { // The standbys then check the seal themselves.

@@ -37,6 +37,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
@@ -145,7 +146,7 @@ func runAgent(ctx context.Context) error {
 		ReportPath:    telemetry.ReportPath,
 		Snapshots:     snapshot.ResultPath,
 		Refused:       outbound.Refused,
-		Reveal:        (&configure.Hidden{Root: "/", Firewall: configure.Nftables{}, Machines: machines}).Follow,
+		Reveal:        (&configure.Hidden{Root: "/", Firewall: firewall.Nftables{}, Machines: machines}).Follow,
 		RootTokens:    logs.CountersPath,
 		Outbox:        &outbox.Client{Root: "/"},
 		ShipsLogs:     own.shipsLogs,
@@ -167,10 +168,10 @@ func runAgent(ctx context.Context) error {
 }
 
 func peers(quiet *cluster.QuietWatch) telemetry.Peers {
-	var firewall configure.Nftables
+	var sets firewall.Nftables
 	return telemetry.Peers{
 		Record: leftout.Path, Clock: systemClock(), Quiet: quiet,
-		IsOnlyPeer: firewall.IsOnlyPeer, IsPeer: firewall.IsPeer, IsLoadBalancer: firewall.IsLoadBalancer,
+		IsOnlyPeer: sets.IsOnlyPeer, IsPeer: sets.IsPeer, IsLoadBalancer: sets.IsLoadBalancer,
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/outbound/outboundtest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -68,7 +68,7 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 
 	config, err := node.Parse("node.hcl", []byte(behindAProxy), node.ImageOf("vault", nil))
 	must.NoError(t, err)
-	must.NoError(t, configure.Nftables{}.Replace(configure.OutboundSets(config.EgressRules(""), false)))
+	must.NoError(t, firewall.Nftables{}.Replace(firewall.OutboundSets(config.EgressRules(""), false)))
 	eventually.Succeeds(t, "the proxy listens", time.Minute, func() error {
 		_, err := net.DialTimeout("tcp", "192.0.2.2:3128", time.Second)
 		return err

@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/keyring"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -51,9 +52,9 @@ type enrollee struct {
 	stepsLeft int    // requests to systemd until the power is cut
 }
 
-type noFirewall struct{ configure.Firewall }
+type noFirewall struct{ firewall.Firewall }
 
-func (noFirewall) Replace([]configure.Set) error { return nil }
+func (noFirewall) Replace([]firewall.Set) error { return nil }
 
 func newEnrollee(t *testing.T) *enrollee {
 	year := certtest.Validity{From: time.Now().AddDate(0, 0, -2), Until: time.Now().AddDate(1, 0, 0)}

@@ -14,8 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
+	"github.com/strongroom/strongroom/internal/node/firewall/firewalltest"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -42,7 +43,7 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 		return
 	}
 	load := exec.Command(nft, "-f", "-")
-	load.Stdin = strings.NewReader("table inet strongroom {\n" + declarations() + dropping + "}\n")
+	load.Stdin = strings.NewReader("table inet strongroom {\n" + firewalltest.Declarations() + dropping + "}\n")
 	if out, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v\n%s", err, out)
 	}
@@ -59,7 +60,7 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 			creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 			creds.Config = nil
 			o, _, _ := machine(t, creds)
-			o.Firewall = configure.Nftables{}
+			o.Firewall = firewall.Nftables{}
 			for _, dir := range []string{"run/systemd/netif/leases", "usr/lib/strongroom"} {
 				if err := os.MkdirAll(filepath.Join(o.Root, dir), 0o755); err != nil {
 					t.Fatal(err)
@@ -85,23 +86,10 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 			if reachable(address) {
 				t.Error("the firewall allows the server after the request")
 			}
-			expect(t, nft, "egress4")
+			firewalltest.Expect(t, nft, "egress4")
 			if trusted {
-				expect(t, nft, "monitoring4", "192.0.2.7")
+				firewalltest.Expect(t, nft, "monitoring4", "192.0.2.7")
 			}
 		})
 	}
-}
-
-// declarations are the sets as the baked ruleset has them.
-func declarations() string {
-	var out strings.Builder
-	for _, s := range configure.Sets(node.Firewall{}) {
-		kind := "ipv4_addr"
-		if s.IPv6 {
-			kind = "ipv6_addr"
-		}
-		fmt.Fprintf(&out, "  set %s {\n type %s\n flags interval\n auto-merge\n }\n", s.Name, kind)
-	}
-	return out.String()
 }

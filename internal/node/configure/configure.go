@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
@@ -34,7 +35,7 @@ type Options struct {
 	Server      server.Product // of the baseline's profile
 	Baked       render.Baked   // parameters of the image
 	Memory      func() uint64  // of the machine, in bytes; nil or 0: the server's garbage collector is not tuned
-	Firewall    Firewall
+	Firewall    firewall.Firewall
 	Interfaces  *Interfaces                       // nil: the host's network is not hostcheck's to set up
 	Accept      func([]netip.Prefix) error        // makes the kernel accept packets to virtual IP addresses
 	Resolve     func(addr string) (string, error) // expands a go-sockaddr template

@@ -19,7 +19,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-
 	sockaddr "github.com/hashicorp/go-sockaddr"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -27,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
@@ -47,26 +47,26 @@ firewall {
 // The products that a node can be configured for.
 var vault, openbao = server.Products[0], server.Products[1]
 
-// firewall remembers what it was given.
-type firewall struct {
-	sets    []configure.Set
+// fakeFirewall remembers what it was given.
+type fakeFirewall struct {
+	sets    []firewall.Set
 	err     error
 	allowed []netip.Addr
 	open    int
 }
 
-func (f *firewall) Replace(sets []configure.Set) error {
+func (f *fakeFirewall) Replace(sets []firewall.Set) error {
 	f.sets = sets
 	return f.err
 }
 
-func (f *firewall) Allow(addresses []netip.Addr) (func() error, error) {
+func (f *fakeFirewall) Allow(addresses []netip.Addr) (func() error, error) {
 	f.allowed = append(f.allowed, addresses...)
 	f.open++
 	return func() error { f.open--; return nil }, nil
 }
 
-func (f *firewall) elements(name string) int {
+func (f *fakeFirewall) elements(name string) int {
 	for _, s := range f.sets {
 		if s.Name == name {
 			return len(s.Ranges)
@@ -77,7 +77,7 @@ func (f *firewall) elements(name string) int {
 
 // machine is a root tree with accounts, as configure finds it on a first boot. Its root and
 // vault are the user and group that run the test, so that the test needs no privilege.
-func machine(t *testing.T, creds node.Credentials) (configure.Options, *firewall, *bytes.Buffer) {
+func machine(t *testing.T, creds node.Credentials) (configure.Options, *fakeFirewall, *bytes.Buffer) {
 	t.Helper()
 	root := t.TempDir()
 	for _, dir := range []string{"etc", "run", "var/lib"} {
@@ -87,7 +87,7 @@ func machine(t *testing.T, creds node.Credentials) (configure.Options, *firewall
 	}
 	put(t, root, "etc/passwd", fmt.Sprintf("daemon:x:1:1::/:/x\nroot:x:%d:%d:root:/root:/x\n", os.Getuid(), os.Getgid()))
 	put(t, root, "etc/group", fmt.Sprintf("root:x:0:\nvaultage:x:7:\nvault:x:%[1]d:\nopenbao:x:%[1]d:\n", os.Getgid()))
-	fw, log := &firewall{}, &bytes.Buffer{}
+	fw, log := &fakeFirewall{}, &bytes.Buffer{}
 	return configure.Options{
 		Root: root, Server: vault, Baked: baked, Credentials: nodetest.WriteCredentials(t, creds), Firewall: fw,
 		Resolve: func(string) (string, error) { return "https://10.0.2.15:8201", nil },
@@ -247,7 +247,7 @@ func TestRunRefuses(t *testing.T) {
 			}
 			put(t, o.Root, "var/lib/hostcheck/node-id", "node-1\n")
 		}, want: "invalid node id in", opened: true},
-		"firewall": {creds: good, edit: func(o *configure.Options) { o.Firewall.(*firewall).err = errors.New("boom") }, want: "cannot update the firewall sets: boom", opened: true},
+		"firewall": {creds: good, edit: func(o *configure.Options) { o.Firewall.(*fakeFirewall).err = errors.New("boom") }, want: "cannot update the firewall sets: boom", opened: true},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 )
 
 // hiddenPath contains the [hiddenSets] once a node.hcl of this boot has hidden the server. Only configure writes it.
@@ -19,7 +20,7 @@ const hiddenPath = "/run/hostcheck/hidden.json"
 type hiddenSets struct {
 	Run          int // counts the runs of configure
 	Hides        bool
-	Open, Closed []Set // Closed lacks the [apiPeerSets]
+	Open, Closed []firewall.Set // Closed lacks the [apiPeerSets]
 }
 
 // fillInbound fills the sets of the firewall block. A node that is not a member admits only the cluster's machines
@@ -52,15 +53,18 @@ func (o Options) fillInbound(config *node.Config) error {
 	return writeJSON(o.Root, hiddenPath, next)
 }
 
-func (o Options) inboundSets(config *node.Config) []Set {
-	return slices.Concat(Sets(config.Firewall), o.listenerSets(config))
+func (o Options) inboundSets(config *node.Config) []firewall.Set {
+	return slices.Concat(firewall.Sets(config.Firewall), o.listenerSets(config))
 }
 
 // apiPeerSets contain those of cluster_peers that may reach the server's API. The ruleset of a release before 0.6.0 lacks
 // them, and admits all peers.
-func apiPeerSets(peers []netip.Prefix) []Set {
-	v4, v6 := merge(peers)
-	return []Set{{Name: "api_peers4", Ranges: v4, Optional: true}, {Name: "api_peers6", IPv6: true, Ranges: v6, Optional: true}}
+func apiPeerSets(peers []netip.Prefix) []firewall.Set {
+	sets := firewall.Pair("api_peers", peers)
+	for i := range sets {
+		sets[i].Optional = true
+	}
+	return sets
 }
 
 func singles(addresses []netip.Addr) []netip.Prefix {
@@ -72,14 +76,14 @@ func singles(addresses []netip.Addr) []netip.Prefix {
 }
 
 // withoutEgress leaves out the sets to which configure adds a server during a download.
-func withoutEgress(sets []Set) []Set {
-	return slices.DeleteFunc(slices.Clone(sets), func(s Set) bool { return strings.HasPrefix(s.Name, "egress") })
+func withoutEgress(sets []firewall.Set) []firewall.Set {
+	return slices.DeleteFunc(slices.Clone(sets), func(s firewall.Set) bool { return strings.HasPrefix(s.Name, "egress") })
 }
 
 // Hidden is the agent's view of firewall.hide_uninitialised.
 type Hidden struct {
 	Root     string // "/" on a node
-	Firewall Firewall
+	Firewall firewall.Firewall
 	// Machines looks the cluster's machines up, which need to see that the server is not initialised.
 	Machines func() []netip.Addr
 
@@ -115,4 +119,20 @@ func (h *Hidden) Follow(state func() node.ServerData) (bool, error) {
 	h.data = data
 	h.machines = machines
 	return true, nil
+}
+
+// listenerSets returns the sets of the firewall with the ports of the further listeners that other machines can reach,
+// and with the clients of a public API.
+func (o Options) listenerSets(config *node.Config) []firewall.Set {
+	ports := firewall.Set{Name: "listener_ports"}
+	for _, l := range config.Listeners(o.Baked.APIPort)[1:] {
+		if !l.Address.Addr().IsLoopback() {
+			ports.Ports = append(ports.Ports, l.Address.Port())
+		}
+	}
+	var public node.Networks
+	if config.Firewall.PublicAPI {
+		public = node.Networks{"0.0.0.0/0", "::/0"}
+	}
+	return append([]firewall.Set{ports}, firewall.Pair("public_api", public.Prefixes())...)
 }

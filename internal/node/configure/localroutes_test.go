@@ -58,3 +58,11 @@ func TestRunAcceptsVirtualIPs(t *testing.T) {
 		t.Errorf("%v, %v", got, err)
 	}
 }
+
+func prefixes(list ...string) []netip.Prefix {
+	var out []netip.Prefix
+	for _, s := range list {
+		out = append(out, netip.MustParsePrefix(s))
+	}
+	return out
+}

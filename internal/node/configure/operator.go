@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -87,7 +88,7 @@ func (o Options) startOperator(ctx context.Context, s node.OperatorSettings) err
 	if err != nil {
 		return err
 	}
-	if err := o.Firewall.Replace(operatorSets(s.Block.Clients)); err != nil {
+	if err := o.Firewall.Replace(firewall.Pair("operators", s.Block.Clients.Prefixes())); err != nil {
 		return fmt.Errorf("operator: cannot update the firewall sets: %w", err)
 	}
 	identity, chain, err := o.operatorIdentity(o.ticket(ctx))
@@ -112,17 +113,12 @@ func (o Options) stopOperator() error {
 	err := errors.Join(os.RemoveAll(o.path(operatorState+"/"+node.OperatorSettingsFile)),
 		os.RemoveAll(o.path(node.OperatorDirectory+"/"+node.OperatorSettingsFile)))
 	if err == nil {
-		err = o.Firewall.Replace(operatorSets(nil))
+		err = o.Firewall.Replace(firewall.Pair("operators", nil))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot turn the operator's API off: %w", err)
 	}
 	return nil
-}
-
-func operatorSets(clients node.Networks) []Set {
-	v4, v6 := merge(clients.Prefixes())
-	return []Set{{Name: "operators4", Ranges: v4}, {Name: "operators6", IPv6: true, Ranges: v6}}
 }
 
 // endorseOperator has the node's certificate endorse the node's own key, even if the certificate has expired. Material

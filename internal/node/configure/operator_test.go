@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -31,7 +32,7 @@ type operated struct {
 	sets               map[string]int
 }
 
-func (m *operated) Replace(sets []configure.Set) error {
+func (m *operated) Replace(sets []firewall.Set) error {
 	for _, s := range sets {
 		m.sets[s.Name] = len(s.Ranges)
 	}
@@ -40,7 +41,7 @@ func (m *operated) Replace(sets []configure.Set) error {
 
 func newOperated(t *testing.T) *operated {
 	m := &operated{t: t, cluster: certtest.NewCA(t, certtest.Today()), operators: certtest.NewCA(t, certtest.Today())}
-	var fw *firewall
+	var fw *fakeFirewall
 	m.Options, fw, _ = machine(t, nodetest.Credentials(m.cluster, config+operatorBlock, "node.example"))
 	m.Firewall, m.Baked.OperatorPort, m.sets = replacing{fw, m.Replace}, 9811, map[string]int{}
 	put(t, m.Root, "etc/group", read(t, m.Root, "etc/group")+strings.Replace(read(t, m.Root, "etc/group"), "openbao", "hostcheck-operator", 1))
@@ -49,11 +50,11 @@ func newOperated(t *testing.T) *operated {
 }
 
 type replacing struct {
-	configure.Firewall
-	replace func([]configure.Set) error
+	firewall.Firewall
+	replace func([]firewall.Set) error
 }
 
-func (r replacing) Replace(sets []configure.Set) error { return r.replace(sets) }
+func (r replacing) Replace(sets []firewall.Set) error { return r.replace(sets) }
 
 // provide sets a credential, or removes it if the content is empty.
 func (m *operated) provide(name, content string) {

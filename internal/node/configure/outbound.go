@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 )
 
@@ -25,14 +25,14 @@ func (o Options) applyOutbound(ctx context.Context, config *node.Config, zone fu
 			return nil
 		}
 		o.awaitResolver(ctx, false)
-		return errors.Join(o.Firewall.Replace(OutboundSets(nil, false)), o.applyProxy(ctx, config))
+		return errors.Join(o.Firewall.Replace(firewall.OutboundSets(nil, false)), o.applyProxy(ctx, config))
 	}
 	port := o.Baked.ResolverPort()
 	if port == 0 {
 		return nil // package preflight refuses the file
 	}
 	rules := config.EgressRules(apiZone(config, zone))
-	if err := o.Firewall.Replace(OutboundSets(rules, true)); err != nil {
+	if err := o.Firewall.Replace(firewall.OutboundSets(rules, true)); err != nil {
 		return fmt.Errorf("cannot update the firewall sets: %w", err)
 	}
 	if err := o.writePlan(port, rules); err != nil {
@@ -40,28 +40,6 @@ func (o Options) applyOutbound(ctx context.Context, config *node.Config, zone fu
 	}
 	o.awaitResolver(ctx, true)
 	return o.applyProxy(ctx, config)
-}
-
-// OutboundSets returns the sets for the rules that have a network and a port, and the sets that tell the gate
-// that the resolver may listen.
-func OutboundSets(rules []node.EgressRule, resolver bool) []Set {
-	networks := map[uint16][]netip.Prefix{}
-	for _, r := range rules {
-		if r.Name == "" {
-			networks[r.Port] = append(networks[r.Port], r.Network)
-		}
-	}
-	sets := []Set{
-		{Name: "egress_ports4", ByPort: map[uint16][]Range{}}, {Name: "egress_ports6", IPv6: true, ByPort: map[uint16][]Range{}},
-		{Name: "resolver4"}, {Name: "resolver6", IPv6: true},
-	}
-	for port, list := range networks {
-		sets[0].ByPort[port], sets[1].ByPort[port] = merge(list)
-	}
-	if resolver {
-		sets[2].Ranges, sets[3].Ranges = merge(node.Networks{"127.0.0.1/32", "::1/128"}.Prefixes())
-	}
-	return sets
 }
 
 func (o Options) writePlan(port uint16, rules []node.EgressRule) error {
@@ -98,7 +76,7 @@ func (o Options) accounts(names ...string) (ids []uint32) {
 // awaitResolver waits until systemd has started the resolver, or until the resolver has stopped. A resolver that fails
 // must not keep the node down, so that is only logged.
 func (o Options) awaitResolver(ctx context.Context, want bool) {
-	if _, inKernel := o.Firewall.(Nftables); !inKernel {
+	if _, inKernel := o.Firewall.(firewall.Nftables); !inKernel {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)

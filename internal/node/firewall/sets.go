@@ -1,4 +1,5 @@
-package configure
+// Package firewall fills and reads the sets of a node's nftables ruleset. The rules themselves are part of the image.
+package firewall
 
 import (
 	"net/netip"
@@ -44,27 +45,15 @@ func Sets(f node.Firewall) []Set {
 		{"acme_servers", f.ACMEServers},
 		{"egress", f.Egress},
 	} {
-		v4, v6 := merge(s.networks.Prefixes())
-		out = append(out, Set{Name: s.name + "4", Ranges: v4}, Set{Name: s.name + "6", IPv6: true, Ranges: v6})
+		out = append(out, Pair(s.name, s.networks.Prefixes())...)
 	}
 	return out
 }
 
-// listenerSets returns the sets of the firewall with the ports of the further listeners that other machines can reach,
-// and with the clients of a public API.
-func (o Options) listenerSets(config *node.Config) []Set {
-	ports := Set{Name: "listener_ports"}
-	for _, l := range config.Listeners(o.Baked.APIPort)[1:] {
-		if !l.Address.Addr().IsLoopback() {
-			ports.Ports = append(ports.Ports, l.Address.Port())
-		}
-	}
-	var public node.Networks
-	if config.Firewall.PublicAPI {
-		public = node.Networks{"0.0.0.0/0", "::/0"}
-	}
-	v4, v6 := merge(public.Prefixes())
-	return []Set{ports, {Name: "public_api4", Ranges: v4}, {Name: "public_api6", IPv6: true, Ranges: v6}}
+// Pair returns the sets NAME4 and NAME6 that contain these networks.
+func Pair(name string, networks []netip.Prefix) []Set {
+	v4, v6 := merge(networks)
+	return []Set{{Name: name + "4", Ranges: v4}, {Name: name + "6", IPv6: true, Ranges: v6}}
 }
 
 // merge converts networks to ranges by family.
@@ -109,4 +98,26 @@ func lastOf(p netip.Prefix) netip.Addr {
 	}
 	last, _ := netip.AddrFromSlice(b)
 	return last
+}
+
+// OutboundSets returns the sets for the rules that have a network and a port, and the sets that tell the gate
+// that the resolver may listen.
+func OutboundSets(rules []node.EgressRule, resolver bool) []Set {
+	networks := map[uint16][]netip.Prefix{}
+	for _, r := range rules {
+		if r.Name == "" {
+			networks[r.Port] = append(networks[r.Port], r.Network)
+		}
+	}
+	sets := []Set{
+		{Name: "egress_ports4", ByPort: map[uint16][]Range{}}, {Name: "egress_ports6", IPv6: true, ByPort: map[uint16][]Range{}},
+		{Name: "resolver4"}, {Name: "resolver6", IPv6: true},
+	}
+	for port, list := range networks {
+		sets[0].ByPort[port], sets[1].ByPort[port] = merge(list)
+	}
+	if resolver {
+		sets[2].Ranges, sets[3].Ranges = merge(node.Networks{"127.0.0.1/32", "::1/128"}.Prefixes())
+	}
+	return sets
 }

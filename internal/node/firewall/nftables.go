@@ -1,4 +1,4 @@
-package configure
+package firewall
 
 import (
 	"encoding/binary"

@@ -1,11 +1,11 @@
-package configure_test
+package firewall_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/firewall"
 )
 
 func TestSetsMergeRanges(t *testing.T) {
@@ -30,7 +30,7 @@ func TestSetsMergeRanges(t *testing.T) {
 			for n := range strings.FieldsSeq(c.networks) {
 				f.APIClients = append(f.APIClients, n)
 			}
-			sets := configure.Sets(f)
+			sets := firewall.Sets(f)
 			if len(sets) != 14 {
 				t.Fatalf("got %d sets, want all fourteen", len(sets))
 			}
