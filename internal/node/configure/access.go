@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -19,20 +20,20 @@ import (
 // the error, because a renewal can take clientAuth away from all nodes at once.
 func (o Options) chooseMembersCA(ctx context.Context, config *node.Config, m reference.Material) error {
 	api := config.Server.Listeners(o.Baked.APIPort)[0]
-	if !api.RequiresClientCert || o.isClientOf(m.Cert, m.CA) || o.isClientOf(m.ClientCert, m.CA) {
+	if !api.RequiresClientCert || isClientOf(o.Now(), m.Cert, m.CA) || isClientOf(o.Now(), m.ClientCert, m.CA) {
 		return nil
 	}
 	clients, err := o.reader().WithCAs(m.CA).Certificates(ctx, api.ClientCA)
 	if err != nil {
 		return fmt.Errorf("server: tls_client_ca_file: %w", err)
 	}
-	if config.Access.ByClientCA = o.isClientOf(m.ClientCert, clients); config.Access.ByClientCA || !config.Join.Enabled() {
+	if config.Access.ByClientCA = isClientOf(o.Now(), m.ClientCert, clients); config.Access.ByClientCA || !config.Join.Enabled() {
 		return nil
 	}
 	err = hints.With(errors.New("the API requires client certificates, but the members have none to join each other with"),
 		"issue the node's certificate with the usage clientAuth, or set tls.client_cert and tls.client_key in node.hcl "+
 			"to a client certificate of the cluster's CA or of tls_client_ca_file")
-	if _, noID := o.state().read(); noID != nil {
+	if isNewNode(o.Root) {
 		return err
 	}
 	o.Log.ErrorContext(ctx, "no node can join this cluster", "error", err)
@@ -40,7 +41,7 @@ func (o Options) chooseMembersCA(ctx context.Context, config *node.Config, m ref
 }
 
 // isClientOf reports whether a server that trusts the CAs accepts a chain from a client, whatever the date.
-func (o Options) isClientOf(chain, cas []byte) bool {
+func isClientOf(now time.Time, chain, cas []byte) bool {
 	certs, err := certificates.Parse(chain)
 	if err != nil {
 		return false
@@ -49,7 +50,7 @@ func (o Options) isClientOf(chain, cas []byte) bool {
 	for _, c := range certs[1:] {
 		intermediates.AddCert(c)
 	}
-	at := o.Now()
+	at := now
 	if at.Before(certs[0].NotBefore) {
 		at = certs[0].NotBefore
 	} else if at.After(certs[0].NotAfter) {

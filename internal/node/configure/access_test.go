@@ -59,7 +59,7 @@ func TestZoneOfTheCloudIsTheDefaultOnlyForEnterpriseWithAServerBlock(t *testing.
 			}
 			return c.reported, nil
 		}
-		o.setZone(t.Context(), config, func() string { return o.cloudZone(t.Context(), read) })
+		o.setZone(t.Context(), config, func() string { return cloudZone(t.Context(), o.Log, o.Root, read) })
 		_, after, _ := strings.Cut(string(render.ServerConfig(o.Server, *config, o.Baked)), "autopilot_redundancy_zone")
 		_, after, _ = strings.Cut(after, `"`)
 		if rendered, _, _ := strings.Cut(after, `"`); config.Zone != c.want || rendered != c.want {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -36,7 +35,7 @@ type clientListener struct {
 // readClientListener adds the listener's files to those of the server block. It cannot fail, because a problem with this
 // certificate reaches all nodes at once. Without any other certificate, the listener gets the node's own.
 func (o Options) readClientListener(ctx context.Context, reader reference.Reader, block *node.ClientListener, in *inputs) {
-	if isOrdered := block != nil && block.ACME != nil; !isOrdered && !o.exists(trialPath) {
+	if isOrdered := block != nil && block.ACME != nil; !isOrdered && !exists(o.Root, trialPath) {
 		_ = keystore.Store{Root: o.Root}.Remove(orderedSecret) // The next run tries again.
 	}
 	if block == nil {
@@ -145,7 +144,7 @@ func (o Options) checkTriedClientListener(block *node.ClientListener, problem er
 	if problem == nil || !o.trying() || o.previous == nil {
 		return nil
 	}
-	before, invalid := o.parse(source.Document{Content: o.trial.Previous})
+	before, invalid := parse(o.image(), source.Document{Content: o.trial.Previous})
 	hasNewBlock := invalid != nil || !reflect.DeepEqual(before.ClientListener, block)
 	isNew := func(name string) bool { return slices.Contains(o.trial.Differing, name) }
 	if hasNewBlock || slices.ContainsFunc(block.Credentials(), isNew) {
@@ -153,19 +152,4 @@ func (o Options) checkTriedClientListener(block *node.ClientListener, problem er
 	}
 	o.trial.Noted.IfAccepted = append(o.trial.Noted.IfAccepted, reasonOf(problem))
 	return writeJSON(o.Root, trialPath, o.trial)
-}
-
-// renewClientListener replaces only the listener's files, for a renewal that could not read some other reference.
-func (o Options) renewClientListener(ctx context.Context, group owner, in inputs, reload func(context.Context) error) error {
-	files, err := readFiles(o.path(render.SettingsDirectory(o.Server)))
-	if err != nil {
-		return err
-	}
-	renewed := maps.Clone(in.settings)
-	maps.DeleteFunc(renewed, func(name string, _ reference.Secret) bool {
-		return name != serverconfig.ClientsCertFile && name != serverconfig.ClientsKeyFile
-	})
-	all := secretsOf(files)
-	maps.Copy(all, renewed)
-	return o.renewSettings(ctx, group, all, reload)
 }

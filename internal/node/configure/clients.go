@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log/slog"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -13,12 +15,12 @@ import (
 
 // warnClients logs what will not work because a certificate is for servers only. It is no error: the node serves with it, and a renewed
 // certificate has to replace one that expires.
-func (o Options) warnClients(ctx context.Context, config *node.Config, in inputs) {
+func warnClients(ctx context.Context, log *slog.Logger, now time.Time, config *node.Config, in inputs) {
 	warn := func(what string, err error) {
 		message, hint := hints.Split(err.Error())
-		o.Log.WarnContext(ctx, what, "error", message, "hint", hint)
+		log.WarnContext(ctx, what, "error", message, "hint", hint)
 	}
-	if err := o.checkClient(in.material.Cert, in.material.CA); err != nil {
+	if err := checkClient(now, in.material.Cert, in.material.CA); err != nil {
 		if config.Auth != nil {
 			warn(`auth "cert": the agent cannot log in`, err)
 		}
@@ -31,7 +33,7 @@ func (o Options) warnClients(ctx context.Context, config *node.Config, in inputs
 	}
 	for _, seal := range config.Seal.All() {
 		if cert := in.seal[seal.FileName("tls_client_cert")].Reveal(); cert != nil {
-			if err := o.checkClient(cert, nil); err != nil {
+			if err := checkClient(now, cert, nil); err != nil {
 				warn("seal: client_cert: its server may refuse this node", err)
 			}
 		}
@@ -39,7 +41,7 @@ func (o Options) warnClients(ctx context.Context, config *node.Config, in inputs
 }
 
 // checkClient checks a chain of client certificates in PEM. Without CA certificates, the last one of the chain is trusted.
-func (o Options) checkClient(chain, ca []byte) error {
+func checkClient(now time.Time, chain, ca []byte) error {
 	certs, err := certificates.Parse(chain)
 	if err != nil {
 		return err
@@ -50,7 +52,7 @@ func (o Options) checkClient(chain, ca []byte) error {
 			return err
 		}
 	}
-	return reference.CheckClient(certs, cas, o.Now())
+	return reference.CheckClient(certs, cas, now)
 }
 
 // checkSealPair checks that the client certificate of the seal has its key: the server would not start.

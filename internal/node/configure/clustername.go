@@ -2,6 +2,7 @@ package configure
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -14,17 +15,17 @@ import (
 const clusterPath = "/var/lib/hostcheck/cluster-name"
 
 // recordedCluster returns the cluster's name, or "". The record ends with its node id, and thus with a reset.
-func (o Options) recordedCluster() string {
-	content, _ := text.ReadFile(o.path(clusterPath))
+func recordedCluster(root string) string {
+	content, _ := text.ReadFile(filepath.Join(root, clusterPath))
 	recordedID, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
-	if id, err := o.state().read(); err != nil || id != recordedID {
+	if id, err := readNodeID(root); err != nil || id != recordedID {
 		return ""
 	}
 	return name
 }
 
 func (o Options) recordCluster(ctx context.Context, id node.Identity) {
-	if o.recordedCluster() == id.ClusterName {
+	if recordedCluster(o.Root) == id.ClusterName {
 		return
 	}
 	record := id.NodeID + " " + id.ClusterName + "\n"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/firewall"
@@ -22,9 +22,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
-
-// tlsDirectory is the server's copy of the TLS material. The server's group can read what configure writes; root owns it.
-func tlsDirectory(p server.Product) string { return p.Run + "/tls" }
 
 // Options of a run.
 type Options struct {
@@ -62,39 +59,44 @@ type Options struct {
 // read the reason when anything else fails (an expired certificate, a template without an address). The server's
 // configuration is written last, because the server does not start without it.
 func Run(ctx context.Context, o Options) (*node.Identity, error) {
-	if err := o.writeMeasurements(); err != nil {
+	if err := writeMeasurements(o.Root, o.reader()); err != nil {
 		return nil, err
 	}
 	var err error
 	if o.trial, err = readJSON[Trial](o.Root, trialPath); err != nil {
-		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
+		return nil, errors.Join(err, o.operatorAPI().rescue(ctx, nil))
 	}
 	if o.previous, err = o.rememberPrevious(); err != nil {
-		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
+		return nil, errors.Join(err, o.operatorAPI().rescue(ctx, nil))
 	}
 	sources := o.sources()
-	zone := sync.OnceValue(func() string { return o.cloudZone(ctx, sources.Zone) })
+	zone := sync.OnceValue(func() string { return cloudZone(ctx, o.Log, o.Root, sources.Zone) })
 	document, err := o.choose(ctx, sources, zone)
 	if err != nil && o.trial != nil {
-		return nil, errors.Join(err, o.rescueOperator(ctx, nil)) // Nothing of a refused file takes effect.
+		return nil, errors.Join(err, o.operatorAPI().rescue(ctx, nil)) // Nothing of a refused file takes effect.
 	}
 	if err != nil {
 		// The source's operator block comes before the last good one, which is on the unencrypted partition.
-		return nil, errors.Join(err, o.rescueOperator(ctx, document.Content))
+		return nil, errors.Join(err, o.operatorAPI().rescue(ctx, document.Content))
 	}
 	o.Log.InfoContext(ctx, "node.hcl found", "source", document.Source)
-	config, err := o.parse(document)
+	config, err := parse(o.image(), document)
 	if err != nil {
-		o.showPorts(ctx, document)
-		return nil, errors.Join(err, o.rescueOperator(ctx, document.Content))
+		newNetwork(o).showPorts(ctx, document)
+		return nil, errors.Join(err, o.operatorAPI().rescue(ctx, document.Content))
 	}
-	defer o.recordExpiry(ctx, document)
+	defer newLister(o).record(ctx, document)
 	var in inputs
 	defer func() { o.writeUnconfigured(ctx, config, in) }()
+	sets := newFirewallSetup(o, zone)
+	var restored *proxy.Settings
+	if o.restores() {
+		restored = o.previous.Proxy
+	}
 	// The outbound rules depend on the network's DNS and time servers. A failure here is reported after the steps that
 	// let monitoring and operators in.
-	setupErr := errors.Join(o.applyNetwork(ctx, config.Network, document), o.applyInbound(config),
-		o.applyOutbound(ctx, config, zone), o.operatorOfRun(ctx, config))
+	setupErr := errors.Join(newNetwork(o).apply(ctx, config.Network, document), sets.applyInbound(config),
+		sets.applyOutbound(ctx, config, restored), o.operatorOfRun(ctx, config))
 	o.writeDestinations(ctx, config, zone, nil)
 	version := o.serverVersion(ctx)
 	subject := validate.Node{Config: config, Baked: o.Baked, OpenBao: version, OwnsNetwork: o.Interfaces != nil}
@@ -110,8 +112,8 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		return nil, errors.Join(setupErr, err)
 	}
 	in, err = o.inputsOfRun(ctx, config, own)
-	o.endorseOperator(ctx, in.material)
-	o.publishEnrolment(ctx, config, own, in)
+	o.operatorAPI().endorse(ctx, in.material)
+	keyringStore{o.Root, o.Log}.publishEnrolment(ctx, config, own, in)
 	o.writeDestinations(ctx, config, zone, in.material.CA)
 	for _, notice := range validate.Notices(config, o.Baked) {
 		o.Log.WarnContext(ctx, notice.Text(document.Source))
@@ -140,14 +142,14 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	}
 	id.ConfigDigest = node.Digest(document.Content)
 	config.Identity = id
-	o.warnClients(ctx, config, in)
-	if err := o.writeDocument(document); err != nil {
+	warnClients(ctx, o.Log, o.Now(), config, in)
+	if err := writeDocument(o.Root, document); err != nil {
 		return nil, err
 	}
-	if err := o.write(config, in); err != nil {
+	if err := newServiceFiles(o).write(config, in); err != nil {
 		return nil, err
 	}
-	if err := o.writeSealSettings(config, in); err != nil {
+	if err := writeSealSettings(o.Root, config, in); err != nil {
 		return nil, err
 	}
 	if err := o.writeFingerprint(); err != nil {
@@ -160,21 +162,14 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	return &id, nil
 }
 
-func (o Options) applyInbound(config *node.Config) error {
-	if err := o.fillInbound(config); err != nil {
-		return fmt.Errorf("cannot update the firewall sets: %w", err)
-	}
-	return nil
-}
-
 func (o Options) sources() *source.Sources {
 	network := o.Network
 	network.Allow = o.Firewall.Allow
 	return &source.Sources{Root: o.Root, Credentials: o.Credentials, MetadataEgress: o.Baked.MetadataEgress, Fetcher: network, Log: o.Log}
 }
 
-func (o Options) parse(d source.Document) (*node.Config, error) {
-	return node.Parse(d.Source, d.Content, o.image())
+func parse(image node.Image, d source.Document) (*node.Config, error) {
+	return node.Parse(d.Source, d.Content, image)
 }
 
 func (o Options) image() node.Image {
@@ -189,7 +184,7 @@ func (o Options) checkTLS(ctx context.Context, m reference.Material, apiAddr str
 	for _, w := range warnings {
 		o.Log.WarnContext(ctx, w)
 	}
-	if _, noID := o.state().read(); err == nil || noID != nil {
+	if err == nil || isNewNode(o.Root) {
 		return err
 	}
 	if _, other := reference.CheckTLS(m, hosts, time.Time{}); other != nil { // nothing has expired at the zero time
@@ -199,66 +194,20 @@ func (o Options) checkTLS(ctx context.Context, m reference.Material, apiAddr str
 	return nil
 }
 
-// write writes the agent's files first, and the server's configuration last.
-func (o Options) write(config *node.Config, in inputs) error {
-	group, err := lookupOwner(o.path("/etc"), o.Server.Account)
-	if err != nil {
-		return err
-	}
-	if err := o.writeIdentity(config.Identity); err != nil {
-		return err
-	}
-	if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
-		return err
-	}
-	if err := o.writeMissedAudit(config.MissedAudit()); err != nil {
-		return err
-	}
-	if err := o.writeCollector(); err != nil {
-		return err
-	}
-	if err := group.directory(o.path(o.Server.Run)); err != nil {
-		return err
-	}
-	if err := o.writeTLS(group, in.material); err != nil {
-		return err
-	}
-	if err := group.fileset(o.path(sealDirectory(o.Server)), 0o750, 0o640, sealFiles(in.seal)); err != nil {
-		return err
-	}
-	if err := o.writeSettings(group, in.settings); err != nil {
-		return err
-	}
-	if config.License != nil {
-		if err := group.file(o.path(render.LicensePath(o.Server)), in.license.Reveal()); err != nil {
-			return err
-		}
-	}
-	return group.file(o.path(o.Server.Config), render.ServerConfig(o.Server, *config, o.Baked))
-}
-
-// writeTLS writes a copy for the agent too, because its AppArmor profile denies access to the server's key.
-func (o Options) writeTLS(group owner, m reference.Material) error {
-	if err := group.fileset(o.path(node.AgentTLS), 0o700, 0o600, tlsFiles(m)); err != nil {
-		return err
-	}
-	return group.fileset(o.path(tlsDirectory(o.Server)), 0o750, 0o640, tlsFiles(m))
-}
-
-func tlsFiles(m reference.Material) map[string][]byte {
-	files := map[string][]byte{"tls.crt": m.Cert, "tls.key": m.Key.Reveal(), "ca.crt": m.CA}
-	if m.ClientCert != nil {
-		files["client.crt"], files["client.key"] = m.ClientCert, m.ClientKey.Reveal()
-	}
-	return files
-}
-
-func sealFiles(secrets map[string]reference.Secret) map[string][]byte {
-	files := map[string][]byte{}
-	for option, value := range secrets {
-		files[option] = value.Reveal()
-	}
-	return files
-}
-
 func (o Options) path(p string) string { return filepath.Join(o.Root, p) }
+
+// find returns the source's node.hcl. The network that a downloaded node.hcl has set up may lack the way to its
+// source, such as the DHCP lease with the URL. The download then stands for the source until the next boot.
+func (o Options) find(ctx context.Context, sources *source.Sources) (source.Document, error) {
+	found, err := sources.Find(ctx)
+	if err == nil {
+		return found, nil
+	}
+	fetched, _ := readJSON[source.Document](o.Root, fetchedPath)
+	reloadsSource := o.trying() && o.trial.Sent == nil
+	if fetched == nil || reloadsSource {
+		return found, err
+	}
+	o.Log.WarnContext(ctx, "using the node.hcl that was read before the network changed", "error", err)
+	return *fetched, nil
+}

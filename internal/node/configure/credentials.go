@@ -94,7 +94,7 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 // the doubt may pass, or if the previous image may not have it.
 func (o Options) waitsFor(doubt error) bool {
 	mayPass := errors.Is(doubt, keystore.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || errors.Is(doubt, stored.ErrNewer)
-	return mayPass || o.imageIsOnTrial()
+	return mayPass || imageIsOnTrial(o.Root)
 }
 
 // selectStored verifies the stored changes, and leaves out those that the source has superseded. Outside a trial it
@@ -151,7 +151,7 @@ func (o Options) publish(values credential.Values, state credential.State) error
 	if err := writeJSON(o.Root, credential.StatePath, state); err != nil {
 		return err
 	}
-	return o.writeMeasurements()
+	return writeMeasurements(o.Root, o.reader())
 }
 
 // checkCredentials returns an error if the node lacks a credential that it should have.

@@ -159,7 +159,7 @@ func (o Options) noteDifferences(values credential.Values) error {
 
 // noteUsed records which of the differing credentials the node.hcl of the trial refers to.
 func (o Options) noteUsed(tried source.Document) {
-	config, invalid := o.parse(tried)
+	config, invalid := parse(o.image(), tried)
 	if invalid != nil {
 		return // Run reports what is wrong.
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // apiZone returns the instance's zone if a destination depends on it, as only the APIs of discovery and retirement do.
@@ -24,10 +25,10 @@ func apiZone(config *node.Config, zone func() string) string {
 func (o Options) writeDestinations(ctx context.Context, config *node.Config, zone func() string, clusterCA []byte) {
 	list := node.DestinationList{Destinations: config.Destinations(apiZone(config, zone)), ClusterCA: string(clusterCA)}
 	if clusterCA == nil {
-		list.ClusterCA = string(o.localCertificates(ctx, config.TLS.CA))
+		list.ClusterCA = string(localCertificates(ctx, o.reader(), config.TLS.CA))
 	}
 	for i, d := range list.Destinations {
-		list.Destinations[i].CA = string(o.localCertificates(ctx, d.CAFrom))
+		list.Destinations[i].CA = string(localCertificates(ctx, o.reader(), d.CAFrom))
 	}
 	path := o.path(node.DestinationsPath)
 	content, err := json.Marshal(list)
@@ -43,10 +44,10 @@ func (o Options) writeDestinations(ctx context.Context, config *node.Config, zon
 }
 
 // localCertificates reads a reference if that needs no network. [Run] reports the errors.
-func (o Options) localCertificates(ctx context.Context, from node.Reference) []byte {
+func localCertificates(ctx context.Context, reader reference.Reader, from node.Reference) []byte {
 	if kind, _ := from.Split(); kind != "credential" && kind != "file" {
 		return nil
 	}
-	certs, _ := o.reader().Certificates(ctx, from)
+	certs, _ := reader.Certificates(ctx, from)
 	return certs
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -29,10 +30,10 @@ const (
 	identityEarlier = "earlier"
 )
 
-func (o Options) physical() bool { return o.Interfaces != nil && o.Interfaces.Physical }
+func (nw network) physical() bool { return nw.interfaces != nil && nw.interfaces.Physical }
 
-func (o Options) dhcpIdentity() string {
-	content, err := text.ReadFile(o.path(dhcpIdentityPath))
+func (nw network) dhcpIdentity() string {
+	content, err := text.ReadFile(filepath.Join(nw.root, dhcpIdentityPath))
 	if err != nil {
 		return identityEarlier
 	}
@@ -40,35 +41,35 @@ func (o Options) dhcpIdentity() string {
 }
 
 // prepareDHCPIdentity chooses the identity if there is none yet, and applies it to the network of the image.
-func (o Options) prepareDHCPIdentity() error {
-	if _, err := os.Stat(o.path(dhcpIdentityPath)); errors.Is(err, fs.ErrNotExist) {
-		record := []byte(o.firstDHCPIdentity() + "\n")
-		if err := atomicfile.WriteFile(o.path(dhcpIdentityPath), record, 0o644, atomicfile.Durable); err != nil {
+func (nw network) prepareDHCPIdentity() error {
+	if _, err := os.Stat(filepath.Join(nw.root, dhcpIdentityPath)); errors.Is(err, fs.ErrNotExist) {
+		record := []byte(nw.firstDHCPIdentity() + "\n")
+		if err := atomicfile.WriteFile(filepath.Join(nw.root, dhcpIdentityPath), record, 0o644, atomicfile.Durable); err != nil {
 			return err
 		}
 	}
-	if o.dhcpIdentity() != identityMAC {
+	if nw.dhcpIdentity() != identityMAC {
 		return nil
 	}
-	return o.writeOrRemove(dhcpDropIn, networkd.ByMAC())
+	return nw.writeOrRemove(dhcpDropIn, networkd.ByMAC())
 }
 
-func (o Options) firstDHCPIdentity() string {
-	_, err := os.Stat(o.path(NodeIDPath))
+func (nw network) firstDHCPIdentity() string {
+	_, err := os.Stat(filepath.Join(nw.root, NodeIDPath))
 	ranBefore := !errors.Is(err, fs.ErrNotExist)
 	switch {
 	case ranBefore:
 		return identityEarlier
-	case o.physical():
+	case nw.physical():
 		return identityMAC
 	}
 	return identityMachineID
 }
 
 // fitToMachine applies the kind of the machine and its identity to the network in effect.
-func (o Options) fitToMachine(n *netconf.Network) {
-	n.Machine = netconf.Machine{Physical: o.physical(), IdentifiesByMAC: o.dhcpIdentity() == identityMAC}
+func (nw network) fitToMachine(n *netconf.Network) {
+	n.Machine = netconf.Machine{Physical: nw.physical(), IdentifiesByMAC: nw.dhcpIdentity() == identityMAC}
 	if n.Machine.IdentifiesByMAC {
-		n.UsePortAddressesForBonds(o.linksWithDrivers())
+		n.UsePortAddressesForBonds(nw.linksWithDrivers())
 	}
 }

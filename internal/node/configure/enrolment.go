@@ -38,22 +38,22 @@ func ReadEnrolment(root string) (*Enrolment, error) {
 }
 
 // publishEnrolment only logs its failure, which must not keep the server down.
-func (o Options) publishEnrolment(ctx context.Context, config *node.Config, own addresses, in inputs) {
+func (s keyringStore) publishEnrolment(ctx context.Context, config *node.Config, own addresses, in inputs) {
 	var err error
 	switch {
 	case config.TLS.ClusterIssuer() == nil:
-		err = os.RemoveAll(o.path(enrolmentPath))
+		err = os.RemoveAll(filepath.Join(s.root, enrolmentPath))
 	case len(in.material.CA) > 0:
-		err = writeJSON(o.Root, enrolmentPath, o.enrolment(ctx, config, own, in))
+		err = writeJSON(s.root, enrolmentPath, s.enrolment(ctx, config, own, in))
 	}
 	if err != nil {
-		o.Log.ErrorContext(ctx, "cannot update the signing request for the operator's API", "error", err)
+		s.log.ErrorContext(ctx, "cannot update the signing request for the operator's API", "error", err)
 	}
 }
 
-func (o Options) enrolment(ctx context.Context, config *node.Config, own addresses, in inputs) Enrolment {
+func (s keyringStore) enrolment(ctx context.Context, config *node.Config, own addresses, in inputs) Enrolment {
 	e := Enrolment{Cluster: config.Cluster.Name, Names: certificateNames(config, own), CA: in.material.CA, Current: in.material.Cert}
-	ring, err := o.keyringWithNextKey(ctx)
+	ring, err := s.withNextKey(ctx)
 	if err == nil {
 		e.Request, err = issue.Request(ring.Next, e.Names)
 	}
@@ -66,21 +66,21 @@ func (o Options) enrolment(ctx context.Context, config *node.Config, own address
 	return e
 }
 
-// keyringWithNextKey makes and stores the key for a request, unless there is one.
-func (o Options) keyringWithNextKey(ctx context.Context) (keyring.Keyring, error) {
-	lock, err := o.lockKeyring(ctx)
+// withNextKey makes and stores the key for a request, unless there is one.
+func (s keyringStore) withNextKey(ctx context.Context) (keyring.Keyring, error) {
+	lock, err := s.lock(ctx)
 	if err != nil {
 		return keyring.Keyring{}, err
 	}
 	defer lock.Close()
-	ring, err := o.readKeyring(ctx)
+	ring, err := s.read(ctx)
 	if err != nil || ring.Next != nil {
 		return ring, err
 	}
 	if ring.Next, err = nodekey.New(); err != nil {
 		return ring, err
 	}
-	return ring, o.writeKeyring(ring)
+	return ring, s.write(ring)
 }
 
 // Check returns why the node would refuse to install a chain.

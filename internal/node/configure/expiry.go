@@ -8,13 +8,16 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
@@ -30,7 +33,13 @@ var errNotAskedYet = errors.New(notAskedYet)
 
 // lister makes the entries for what node.hcl and the image bring.
 type lister struct {
-	Options
+	root   string
+	log    *slog.Logger
+	now    func() time.Time
+	server server.Product
+	image  node.Image
+	reader reference.Reader
+
 	config   *node.Config
 	identity node.Identity
 	online   bool           // it may use the network
@@ -39,45 +48,49 @@ type lister struct {
 	chain, clusterCAs []*x509.Certificate
 }
 
-// recordExpiry leaves the list for the agent at the end of [Run], whether or not that has failed. It uses no network and
+func newLister(o Options) *lister {
+	return &lister{root: o.Root, log: o.Log, now: o.Now, server: o.Server, image: o.image(), reader: o.reader()}
+}
+
+// record leaves the list for the agent at the end of [Run], whether or not that has failed. It uses no network and
 // returns no error, because it must neither delay nor fail a boot.
-func (o Options) recordExpiry(ctx context.Context, document source.Document) {
-	_ = os.Remove(o.path(expiry.SnapshotPath)) // A reload may have changed that token, and a boot finds no file.
-	l := lister{Options: o}
-	o.writeExpiry(ctx, l.list(ctx, document))
+func (l *lister) record(ctx context.Context, document source.Document) {
+	_ = os.Remove(filepath.Join(l.root, expiry.SnapshotPath)) // A reload may have changed that token, and a boot finds no file.
+	l.write(ctx, l.list(ctx, document))
 }
 
 // RefreshExpiry makes the list of what expires again after [Renew]. It also asks for the dates that only other machines
 // know. A failure is only logged.
 func RefreshExpiry(ctx context.Context, o Options) {
-	document, err := o.readDocument()
+	document, err := readDocument(o.Root)
 	if err != nil {
 		return // The node is not configured, which Renew reports.
 	}
-	l := lister{Options: o, online: true}
+	l := newLister(o)
+	l.online = true
 	before := l.file(expiry.ConfigurePath)
 	l.last, _ = expiry.Read(o.path(expiry.ConfigurePath)) // Without it, no earlier date is known.
 	entries := l.list(ctx, document)
 	reloadedMeanwhile := !slices.Equal(before, l.file(expiry.ConfigurePath))
 	if !reloadedMeanwhile {
-		o.writeExpiry(ctx, entries)
+		l.write(ctx, entries)
 	}
 }
 
-func (o Options) writeExpiry(ctx context.Context, entries []expiry.Entry) {
-	if err := expiry.Write(o.path(expiry.ConfigurePath), entries); err != nil {
-		o.Log.WarnContext(ctx, "cannot record what expires", "error", err)
+func (l *lister) write(ctx context.Context, entries []expiry.Entry) {
+	if err := expiry.Write(filepath.Join(l.root, expiry.ConfigurePath), entries); err != nil {
+		l.log.WarnContext(ctx, "cannot record what expires", "error", err)
 	}
 }
 
 // list parses node.hcl anew, because [Run] replaces some references of its own copy with their values.
 func (l *lister) list(ctx context.Context, document source.Document) []expiry.Entry {
 	var err error
-	if l.config, err = l.parse(document); err != nil {
+	if l.config, err = parse(l.image, document); err != nil {
 		return nil
 	}
 	// If one of these is missing, the entries say so.
-	l.identity, _ = l.readIdentity()
+	l.identity, _ = readIdentity(l.root)
 	l.chain, _ = l.certificates(ctx, node.Use{Key: "tls.cert", From: l.config.TLS.Cert})
 	l.clusterCAs, _ = l.certificates(ctx, node.Use{Key: "tls.ca", From: l.config.TLS.CA})
 
@@ -121,7 +134,7 @@ func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.
 		return []expiry.Entry{e.NoExpiry(notAskedYet)}
 	case err != nil:
 		reason, _ := hints.Split(err.Error())
-		return e.Unreadable(l.last, reason, l.Now())
+		return e.Unreadable(l.last, reason, l.now())
 	case key.kind == expiry.Certificate:
 		return e.Chain(certs, l.clusterCAs, l.chain)
 	case u.Key == "tls.ca":
@@ -140,7 +153,7 @@ func (l *lister) certificates(ctx context.Context, u node.Use) ([]*x509.Certific
 	if u.Key == "tls.cert" && l.config.TLS.Issuer != nil {
 		return nil, errors.New("none has been issued")
 	}
-	reader := l.reader()
+	reader := l.reader
 	if _, remote := node.DestinationOf(u.From); remote {
 		if !l.online {
 			return nil, errNotAskedYet
@@ -204,7 +217,7 @@ func (l *lister) clientListenerEntries() []expiry.Entry {
 	}
 	e := expiry.Entry{Kind: expiry.Certificate, Name: expiry.ClientListenerName,
 		Remedy: "replace its files in the cluster's directory and run `imagebuild up`; without a directory, " + replaceRemedy}
-	chain, err := certificates.Parse(l.file(render.SettingsDirectory(l.Server) + "/" + serverconfig.ClientsCertFile))
+	chain, err := certificates.Parse(l.file(render.SettingsDirectory(l.server) + "/" + serverconfig.ClientsCertFile))
 	if err != nil {
 		return []expiry.Entry{e.ExpiryUnknown("no certificate is in use")}
 	}

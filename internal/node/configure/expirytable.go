@@ -1,6 +1,8 @@
 package configure
 
 import (
+	"path/filepath"
+
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
@@ -88,7 +90,7 @@ var undatedKeys = []string{
 
 // file returns nil for a file that no run has written.
 func (l *lister) file(path string) []byte {
-	content, _ := text.ReadFileUpTo(l.path(path), node.MaxIdentity)
+	content, _ := text.ReadFileUpTo(filepath.Join(l.root, path), node.MaxIdentity)
 	return content
 }
 
@@ -97,11 +99,11 @@ func copyAt(path string) func(*lister, node.Use) []byte {
 }
 
 func (l *lister) sealPath(u node.Use) string {
-	return sealDirectory(l.Server) + "/" + u.Seal.FileName(u.Option)
+	return render.SealDirectory(l.server) + "/" + u.Seal.FileName(u.Option)
 }
 
 func (l *lister) settingPath(u node.Use) string {
-	return render.SettingsDirectory(l.Server) + "/" + render.SettingFile(u.Setting)
+	return render.SettingsDirectory(l.server) + "/" + render.SettingFile(u.Setting)
 }
 
 func (l *lister) sealFile(u node.Use) []byte { return l.file(l.sealPath(u)) }
@@ -117,7 +119,7 @@ func (l *lister) scrapersCA(node.Use) []byte  { return []byte(l.identity.Telemet
 func (l *lister) collectorCA(node.Use) []byte { return []byte(l.identity.Telemetry.OTLPCA) }
 
 func (l *lister) operatorCA(node.Use) []byte {
-	inEffect, _ := l.lastOperator()
+	inEffect, _ := lastOperator(l.root)
 	return []byte(inEffect.CA)
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -31,7 +32,7 @@ func (l *lister) transitToken(ctx context.Context, e expiry.Entry, u node.Use) [
 		request := vault.Request{Path: path, Token: file("token"), Namespace: u.Seal.Options["namespace"]}
 		return vault.New(options).Do(ctx, request, out)
 	}
-	return e.VaultToken(ask, l.lastOfToken(e.Name, l.sealPath(u)), l.Now())
+	return e.VaultToken(ask, l.lastOfToken(e.Name, l.sealPath(u)), l.now())
 }
 
 func (l *lister) consulToken(ctx context.Context, e expiry.Entry, u node.Use) []expiry.Entry {
@@ -51,13 +52,13 @@ func (l *lister) consulToken(ctx context.Context, e expiry.Entry, u node.Use) []
 		request := vault.Request{Path: path, Header: http.Header{"X-Consul-Token": {string(file("token"))}}}
 		return vault.New(options).Do(ctx, request, out)
 	}
-	return e.ConsulToken(ask, l.lastOfToken(e.Name, l.settingPath(u)), l.Now())
+	return e.ConsulToken(ask, l.lastOfToken(e.Name, l.settingPath(u)), l.now())
 }
 
 // lastOfToken returns a token's last entries, unless a renewal has replaced its file since.
 func (l *lister) lastOfToken(name, path string) []expiry.Entry {
 	last := expiry.Named(l.last, name)
-	file, err := os.Stat(l.path(path))
+	file, err := os.Stat(filepath.Join(l.root, path))
 	if err != nil || len(last) == 0 || file.ModTime().After(last[0].Checked) {
 		return nil
 	}
@@ -68,7 +69,7 @@ func (l *lister) lastOfToken(name, path string) []expiry.Entry {
 func (l *lister) foreignServer(ca, cert, key []byte) vault.Options {
 	options := vault.Options{CAs: certificates.Pool(ca), Foreign: true, Timeout: expiryTimeout}
 	if len(ca) == 0 {
-		options.CAs = l.reader().WithCAs(nil).RootCAs // those of the image
+		options.CAs = l.reader.WithCAs(nil).RootCAs // those of the image
 	}
 	if pair, err := tls.X509KeyPair(cert, key); err == nil {
 		options.Certificate = func() (*tls.Certificate, error) { return &pair, nil }

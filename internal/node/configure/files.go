@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -75,9 +76,9 @@ func (o owner) file(path string, content []byte) error {
 
 // writeMeasurements copies the credential with the expected measurements to a file that everybody can read: systemd shows a service only its
 // own credentials, and this one is not secret.
-func (o Options) writeMeasurements() error {
-	content, err := o.reader().Credential(node.CredentialMeasurements, seed.MaxCredentials)
-	path := o.path("/run/hostcheck/" + node.CredentialMeasurements)
+func writeMeasurements(root string, reader reference.Reader) error {
+	content, err := reader.Credential(node.CredentialMeasurements, seed.MaxCredentials)
+	path := filepath.Join(root, "/run/hostcheck/"+node.CredentialMeasurements)
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.RemoveAll(path)
 	}
@@ -88,4 +89,9 @@ func (o Options) writeMeasurements() error {
 		return fmt.Errorf("cannot copy credential %s: %w", node.CredentialMeasurements, err)
 	}
 	return nil
+}
+
+func exists(root, path string) bool {
+	_, err := os.Lstat(filepath.Join(root, path))
+	return err == nil
 }

@@ -3,7 +3,6 @@ package configure
 import (
 	"context"
 	"errors"
-	"os"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -31,8 +30,8 @@ var errAwaitsCertificate = errors.New("the node waits for a certificate")
 // extend asks the service manager for more time, and reports whether it could. Without more time, nothing waits.
 func RunAndRecord(ctx context.Context, o Options, extend func(time.Duration) bool) (*node.Identity, error) {
 	// Later runs belong to a reload or a reset, or follow a failure, and their callers need the result.
-	isFirstRun := !o.exists(check.ConfigureErrorPath) && !o.exists(node.IdentityPath)
-	isNew := !o.exists(NodeIDPath)
+	isFirstRun := !exists(o.Root, check.ConfigureErrorPath) && !exists(o.Root, node.IdentityPath)
+	isNew := !exists(o.Root, NodeIDPath)
 	deadline := time.Now().Add(FirstCertificateWait)
 	for {
 		id, err := Run(ctx, o)
@@ -43,24 +42,19 @@ func RunAndRecord(ctx context.Context, o Options, extend func(time.Duration) boo
 		}
 		message, hint := hints.Split(err.Error())
 		o.Log.InfoContext(ctx, message, "hint", hint)
-		o.awaitOrder(ctx)
+		awaitOrder(ctx, o.Root)
 		if ctx.Err() != nil {
 			return nil, err
 		}
 	}
 }
 
-func (o Options) awaitOrder(ctx context.Context) {
+func awaitOrder(ctx context.Context, root string) {
 	for range wait.Every(orderInterval).For(rereadInterval).Attempts(ctx) {
-		if o.exists(orderPath) {
+		if exists(root, orderPath) {
 			return
 		}
 	}
-}
-
-func (o Options) exists(path string) bool {
-	_, err := os.Lstat(o.path(path))
-	return err == nil
 }
 
 // lacksOnlyCertificate is like errors.Is, but false if another error was joined.

@@ -2,7 +2,9 @@ package configure
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
+	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -11,7 +13,24 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/firewall"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
+
+// firewallSetup decides what may enter and leave the node: it fills the firewall's sets, and sets up the resolver and the proxy.
+type firewallSetup struct {
+	root    string
+	log     *slog.Logger
+	sets    firewall.Firewall
+	baked   render.Baked
+	account string           // the server's
+	reader  reference.Reader // for the proxy's credentials
+	zone    func() string    // of the cloud
+}
+
+func newFirewallSetup(o Options, zone func() string) firewallSetup {
+	return firewallSetup{root: o.Root, log: o.Log, sets: o.Firewall, baked: o.Baked, account: o.Server.Account, reader: o.reader(), zone: zone}
+}
 
 // hiddenPath contains the [hiddenSets] once a node.hcl of this boot has hidden the server. Only configure writes it.
 const hiddenPath = "/run/hostcheck/hidden.json"
@@ -25,21 +44,21 @@ type hiddenSets struct {
 
 // fillInbound fills the sets of the firewall block. A node that is not a member admits only the cluster's machines
 // and its operators to its server, until the agent calls [Hidden.Follow]. A member never depends on the agent for that.
-func (o Options) fillInbound(config *node.Config) error {
+func (f firewallSetup) fillInbound(config *node.Config) error {
 	hides := config.Firewall.HideUninitialised
 	hidden := *config
 	hidden.Firewall = config.FirewallWithoutClients()
-	closed := o.inboundSets(&hidden)
-	open := slices.Concat(o.inboundSets(config), apiPeerSets(config.Firewall.ClusterPeers.Prefixes()))
+	closed := f.inboundSets(&hidden)
+	open := slices.Concat(f.inboundSets(config), apiPeerSets(config.Firewall.ClusterPeers.Prefixes()))
 	now := open
-	if _, err := os.Stat(o.path(node.MemberPath)); hides && errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(f.root, node.MemberPath)); hides && errors.Is(err, fs.ErrNotExist) {
 		now = slices.Concat(closed, apiPeerSets(singles(config.Peers.Machines(nil))))
 	}
-	if err := o.Firewall.Replace(now); err != nil {
+	if err := f.sets.Replace(now); err != nil {
 		return err
 	}
 	// The file comes last, so that the agent corrects whatever it has done with the previous one in the meantime.
-	previous, err := readJSON[hiddenSets](o.Root, hiddenPath)
+	previous, err := readJSON[hiddenSets](f.root, hiddenPath)
 	if err != nil || previous == nil && !hides {
 		return err
 	}
@@ -47,14 +66,14 @@ func (o Options) fillInbound(config *node.Config) error {
 	if previous != nil {
 		next.Run = previous.Run + 1
 	}
-	if err := os.MkdirAll(filepath.Dir(o.path(hiddenPath)), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(f.root, hiddenPath)), 0o755); err != nil {
 		return err
 	}
-	return writeJSON(o.Root, hiddenPath, next)
+	return writeJSON(f.root, hiddenPath, next)
 }
 
-func (o Options) inboundSets(config *node.Config) []firewall.Set {
-	return slices.Concat(firewall.Sets(config.Firewall), o.listenerSets(config))
+func (f firewallSetup) inboundSets(config *node.Config) []firewall.Set {
+	return slices.Concat(firewall.Sets(config.Firewall), f.listenerSets(config))
 }
 
 // apiPeerSets contain those of cluster_peers that may reach the server's API. The ruleset of a release before 0.6.0 lacks
@@ -123,9 +142,9 @@ func (h *Hidden) Follow(state func() node.ServerData) (bool, error) {
 
 // listenerSets returns the sets of the firewall with the ports of the further listeners that other machines can reach,
 // and with the clients of a public API.
-func (o Options) listenerSets(config *node.Config) []firewall.Set {
+func (f firewallSetup) listenerSets(config *node.Config) []firewall.Set {
 	ports := firewall.Set{Name: "listener_ports"}
-	for _, l := range config.Listeners(o.Baked.APIPort)[1:] {
+	for _, l := range config.Listeners(f.baked.APIPort)[1:] {
 		if !l.Address.Addr().IsLoopback() {
 			ports.Ports = append(ports.Ports, l.Address.Port())
 		}
@@ -135,4 +154,11 @@ func (o Options) listenerSets(config *node.Config) []firewall.Set {
 		public = node.Networks{"0.0.0.0/0", "::/0"}
 	}
 	return append([]firewall.Set{ports}, firewall.Pair("public_api", public.Prefixes())...)
+}
+
+func (f firewallSetup) applyInbound(config *node.Config) error {
+	if err := f.fillInbound(config); err != nil {
+		return fmt.Errorf("cannot update the firewall sets: %w", err)
+	}
+	return nil
 }

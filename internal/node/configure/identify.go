@@ -35,7 +35,7 @@ func (o Options) identify(config *node.Config, own addresses, in inputs, machine
 	id.Join.Leaders, id.Telemetry, id.Audit = in.leaders, in.telemetry, render.AuditDevices(o.Server, config.Audit)
 	id.DogStatsDRelay = render.DogStatsDRelay(*config, o.Baked)
 	var err error
-	id.NodeID, err = o.state().nodeID(machine, config.MovedFrom)
+	id.NodeID, err = nodeIDFiles{o.Root, o.Random}.nodeID(machine, config.MovedFrom)
 	return id, err
 }
 
@@ -72,8 +72,8 @@ func (o Options) interfaceHint() string {
 // documentPath is the node.hcl of this boot. Later runs of configure renew what it refers to, without searching for node.hcl again.
 const documentPath = "/run/hostcheck/node.hcl"
 
-func (o Options) writeDocument(d source.Document) error {
-	path := o.path(documentPath)
+func writeDocument(root string, d source.Document) error {
+	path := filepath.Join(root, documentPath)
 	err := os.MkdirAll(filepath.Dir(path), 0o755)
 	if err == nil {
 		err = atomicfile.WriteFile(path, d.Content, 0o600)
@@ -84,8 +84,8 @@ func (o Options) writeDocument(d source.Document) error {
 	return nil
 }
 
-func (o Options) readDocument() (source.Document, error) {
-	content, err := text.ReadFile(o.path(documentPath))
+func readDocument(root string) (source.Document, error) {
+	content, err := text.ReadFile(filepath.Join(root, documentPath))
 	if err != nil {
 		return source.Document{}, fmt.Errorf("cannot read node.hcl of this boot: %w", err)
 	}
@@ -93,7 +93,7 @@ func (o Options) readDocument() (source.Document, error) {
 }
 
 // writeIdentity writes the agent's input. Only root can read it, because it contains users and roles.
-func (o Options) writeIdentity(id node.Identity) error {
+func writeIdentity(root string, id node.Identity) error {
 	content, err := json.MarshalIndent(id, "", "  ")
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (o Options) writeIdentity(id node.Identity) error {
 	if len(content) >= node.MaxIdentity {
 		return hints.With(fmt.Errorf("node.hcl and its CA certificates are %d bytes, the maximum is %d", len(content), node.MaxIdentity), "refer to fewer CA certificates")
 	}
-	path := o.path(node.IdentityPath)
+	path := filepath.Join(root, node.IdentityPath)
 	err = os.MkdirAll(filepath.Dir(path), 0o755)
 	if err == nil {
 		err = atomicfile.WriteFile(path, append(content, '\n'), 0o600)
@@ -109,7 +109,7 @@ func (o Options) writeIdentity(id node.Identity) error {
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", node.IdentityPath, err)
 	}
-	if err := id.AuditTrail().Write(o.path("/")); err != nil {
+	if err := id.AuditTrail().Write(root); err != nil {
 		return fmt.Errorf("cannot write %s: %w", node.AuditTrailPath, err)
 	}
 	return nil

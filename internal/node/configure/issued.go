@@ -87,7 +87,7 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 		return m, fmt.Errorf("the node uses its fallback certificate until the issuer responds: %w", notIssued), nil
 	}
 	if err == nil {
-		if err := o.keepIssued(m); err != nil {
+		if err := keepIssued(o.Root, m); err != nil {
 			o.Log.WarnContext(ctx, "cannot keep the new certificate for another attempt", "error", err)
 		}
 	}
@@ -98,8 +98,8 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 // would use up the authority's rate limit if it ordered a certificate each time.
 const issuedDirectory = "/run/hostcheck/issued"
 
-func (o Options) keepIssued(m reference.Material) error {
-	path := o.path(issuedDirectory)
+func keepIssued(root string, m reference.Material) error {
+	path := filepath.Join(root, issuedDirectory)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}

@@ -92,13 +92,13 @@ func (o Options) keptInsteadOf(ctx context.Context, e examiner) (*kept, error) {
 	case o.isInUse(*k):
 	default:
 		if err := e.checkVoucher(*k); err != nil {
-			o.holdRevocations(ctx, k.Content) // They only take access away.
+			newRevocations(o).hold(ctx, k.Content) // They only take access away.
 			if o.mayWithdrawAccess(*k, e.found) {
 				return nil, fmt.Errorf("%w; %w", err, errMayWithdrawAccess)
 			}
 			return nil, err
 		}
-		o.holdRevocations(ctx, e.found.Content) // A voucher does not name the source, whose revocations may be newer.
+		newRevocations(o).hold(ctx, e.found.Content) // A voucher does not name the source, whose revocations may be newer.
 	}
 	if !slices.Equal(k.Tags, o.tags(*k)) {
 		if err := o.keep(k); err != nil { // A full disk must not keep the node down.
@@ -123,7 +123,7 @@ func (o Options) ignoreKept(ctx context.Context, why error) error {
 		return hints.With(fmt.Errorf("cannot check %s: %s", node.KeptConfigPath, reason),
 			"the node tries again; otherwise correct the source's node.hcl, or "+node.KeptRemedy)
 	}
-	if o.imageIsOnTrial() {
+	if imageIsOnTrial(o.Root) {
 		// The previous image may be using the file, and the source's node.hcl may even name another seal.
 		return hints.With(fmt.Errorf("this image cannot verify %s: %s", node.KeptConfigPath, reason),
 			"when the node has fallen back, "+node.KeptRemedy+"; then run imagebuild node forget-images, and upgrade again")
@@ -145,8 +145,8 @@ func reasonOf(err error) string {
 }
 
 // imageIsOnTrial reads the record of upgrades, because the unit that marks a trial may start after this one.
-func (o Options) imageIsOnTrial() bool {
-	slots := slot.Node{Root: o.Root}
+func imageIsOnTrial(root string) bool {
+	slots := slot.Node{Root: root}
 	state, stateErr := slots.State()
 	running, hashErr := slots.RootHash()
 	return stateErr == nil && hashErr == nil && state.OnTrial(running)

@@ -38,8 +38,8 @@ func (o Options) mayWithdrawAccess(k kept, found source.Document) bool {
 }
 
 func (o Options) parseBoth(k kept, found source.Document) (ofSource, ofKept *node.Config, valid bool) {
-	ofSource, sourceErr := o.parse(found)
-	ofKept, keptErr := o.parse(source.Document{Source: found.Source, Content: k.Content})
+	ofSource, sourceErr := parse(o.image(), found)
+	ofKept, keptErr := parse(o.image(), source.Document{Source: found.Source, Content: k.Content})
 	return ofSource, ofKept, sourceErr == nil && keptErr == nil
 }
 

@@ -24,7 +24,7 @@ type examiner struct {
 
 func (o Options) examinerOf(ctx context.Context, found source.Document, zone func() string) examiner {
 	e := examiner{Options: o, found: found}
-	if config, invalid := o.parse(found); invalid == nil {
+	if config, invalid := parse(o.image(), found); invalid == nil {
 		e.config = config
 	}
 	e.operators = sync.OnceValues(func() ([]byte, error) { return e.readOperators(ctx, zone) })
@@ -78,14 +78,14 @@ func (e examiner) checkVoucher(k kept) error {
 
 // checkSigner verifies a voucher with the operators' CA.
 func (e examiner) checkSigner(v *configsig.Voucher, purpose configsig.Purpose, digest string) error {
-	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, e.revokedIn(e.found.Content)) }
+	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, revokedIn(e.image(), e.found.Content)) }
 	cas, unreadable := e.operators()
 	if unreadable == nil {
 		return verify(cas)
 	}
 	// The operator's API now runs with the last good CA certificates, so their admins could send a node.hcl anyway. They
 	// are on the same partition, so a node that has keys for tags, or should have, does not rely on them.
-	last, hasLast := e.lastOperator()
+	last, hasLast := lastOperator(e.Root)
 	hasKeys := len(e.tagsUnder(tagKeys, nil)) > 0 || len(e.sources().SeedSecrets().Withheld) > 0
 	if hasLast && !hasKeys && verify([]byte(last.CA)) == nil {
 		return nil
@@ -95,7 +95,7 @@ func (e examiner) checkSigner(v *configsig.Voucher, purpose configsig.Purpose, d
 
 // checkCluster binds a voucher to the cluster that the signed file names, because clusters may share their operators.
 func (e examiner) checkCluster(signed []byte) error {
-	config, invalid := e.parse(source.Document{Content: signed})
+	config, invalid := parse(e.image(), source.Document{Content: signed})
 	if invalid != nil {
 		return errors.New("it is not valid for this image")
 	}
@@ -111,7 +111,7 @@ func (e examiner) clusterName() string {
 	if e.config != nil {
 		return e.config.Cluster.Name
 	}
-	return e.recordedCluster()
+	return recordedCluster(e.Root)
 }
 
 // readOperators reads the operators' CA certificates that the source's node.hcl refers to. If its operator block has a
@@ -129,7 +129,8 @@ func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte
 	needsNetwork := kind != "credential" && kind != "file"
 	firewallIsClosed := e.trial == nil // The node is starting. A reload must not apply a file that it has not checked.
 	if e.config != nil && needsNetwork && firewallIsClosed {
-		if err := errors.Join(e.applyInbound(e.config), e.applyOutbound(ctx, e.config, zone)); err != nil {
+		sets := newFirewallSetup(e.Options, zone)
+		if err := errors.Join(sets.applyInbound(e.config), sets.applyOutbound(ctx, e.config, nil)); err != nil {
 			return nil, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,11 +31,25 @@ type Interfaces struct {
 	Start, Restart func(ctx context.Context, unit string) error
 }
 
+// network sets up the interfaces of an immutable node, from the network block or from the platform's network data.
+type network struct {
+	root       string
+	log        *slog.Logger
+	interfaces *Interfaces   // nil: the host's network is not hostcheck's to set up
+	patience   time.Duration // how long a run waits for the interfaces
+}
+
+func newNetwork(o Options) network {
+	seconds, _ := strconv.Atoi(o.Baked.Parameters[node.NetworkParameter])
+	return network{root: o.Root, log: o.Log, interfaces: o.Interfaces, patience: time.Duration(seconds) * time.Second}
+}
+
 // PrepareNetwork writes the network's configuration before the network starts, from the sources that need none. After
 // a mistake the node keeps the network of its image, so that it has a chance to be asked; [Run] reports the mistake.
 // A node.hcl that a reload has kept cannot be trusted this early. If its network differs, Run changes to that.
 func PrepareNetwork(ctx context.Context, o Options) error {
-	if err := o.prepareDHCPIdentity(); err != nil {
+	nw := newNetwork(o)
+	if err := nw.prepareDHCPIdentity(); err != nil {
 		o.Log.WarnContext(ctx, "cannot set the node's identity for DHCP", "error", err)
 	}
 	document, platform, platformSource, err := o.sources().Offline(ctx)
@@ -46,101 +61,84 @@ func PrepareNetwork(ctx context.Context, o Options) error {
 		state.Block = node.ParseNetwork(document.Content, o.image())
 	}
 	if platformSource != "" && len(cmp.Or(state.Block, &netconf.Network{}).Interfaces()) == 0 {
-		o.usePlatform(ctx, state, platformSource, platform, err)
+		nw.usePlatform(ctx, state, platformSource, platform, err)
 	}
 	if state.Block == nil && state.Platform == nil && state.Refused == "" {
 		return nil
 	}
-	if err := o.writeNetwork(state); err != nil {
+	if err := nw.writeFiles(state); err != nil {
 		return err
 	}
-	return o.writeNetworkState(state)
+	return nw.writeState(state)
 }
 
-// applyNetwork makes the network block effective if [PrepareNetwork] could not read it, and waits for the interfaces.
-func (o Options) applyNetwork(ctx context.Context, block *netconf.Network, document source.Document) error {
-	if o.Interfaces == nil {
+// apply makes the network block effective if [PrepareNetwork] could not read it, and waits for the interfaces.
+func (nw network) apply(ctx context.Context, block *netconf.Network, document source.Document) error {
+	if nw.interfaces == nil {
 		return nil // package preflight refuses a block
 	}
-	state, err := netconf.ReadState(o.Root)
+	state, err := netconf.ReadState(nw.root)
 	if err != nil {
 		return err
 	}
 	state = cmp.Or(state, &netconf.State{Network: &netconf.Network{}})
 	if !sameNetwork(state.Block, block) {
 		state.Block = block
-		if err := o.switchNetwork(ctx, state, document); err != nil {
+		if err := nw.change(ctx, state, document); err != nil {
 			return fmt.Errorf("cannot set up the network of node.hcl: %w", err)
 		}
 	}
-	if err := o.writeModules(state.Network); err != nil {
-		o.Log.WarnContext(ctx, "cannot note the network's kernel modules for the next boot", "error", err)
+	if err := nw.writeModules(state.Network); err != nil {
+		nw.log.WarnContext(ctx, "cannot note the network's kernel modules for the next boot", "error", err)
 	}
-	o.awaitNetwork(ctx, state.Network)
+	nw.await(ctx, state.Network)
 	return nil
 }
 
-// switchNetwork changes a network that is already up. The state is written last, so that a failure is tried again.
-func (o Options) switchNetwork(ctx context.Context, state *netconf.State, document source.Document) error {
-	o.Log.InfoContext(ctx, "changing to the network of node.hcl")
+// change changes a network that is already up. The state is written last, so that a failure is tried again.
+func (nw network) change(ctx context.Context, state *netconf.State, document source.Document) error {
+	nw.log.InfoContext(ctx, "changing to the network of node.hcl")
 	state.Merge()
-	if missing := o.lockedOut(state.Network); missing != "" {
-		return errors.Join(o.writeModules(state.Network), hints.With(
+	if missing := nw.lockedOut(state.Network); missing != "" {
+		return errors.Join(nw.writeModules(state.Network), hints.With(
 			fmt.Errorf("the kernel was locked before node.hcl arrived, so it cannot load %s", missing),
 			"reboot the node; from now on it loads the module at every boot"))
 	}
-	if err := errors.Join(writeJSON(o.Root, fetchedPath, document), o.writeNetwork(state)); err != nil {
+	if err := errors.Join(writeJSON(nw.root, fetchedPath, document), nw.writeFiles(state)); err != nil {
 		return err
 	}
-	if err := o.Interfaces.Start(ctx, kernelUnit); err != nil {
+	if err := nw.interfaces.Start(ctx, kernelUnit); err != nil {
 		return err
 	}
 	for _, unit := range []string{"systemd-networkd.service", "chrony.service"} {
-		if err := o.Interfaces.Restart(ctx, unit); err != nil {
+		if err := nw.interfaces.Restart(ctx, unit); err != nil {
 			return err
 		}
 	}
-	return o.writeNetworkState(state)
+	return nw.writeState(state)
 }
 
 // lockedOut returns a module that the network needs and the kernel can no longer load, or "".
-func (o Options) lockedOut(n *netconf.Network) string {
-	if locked, _ := text.ReadFile(o.path("/proc/sys/kernel/modules_disabled")); strings.TrimSpace(string(locked)) != "1" {
+func (nw network) lockedOut(n *netconf.Network) string {
+	if locked, _ := text.ReadFile(filepath.Join(nw.root, "/proc/sys/kernel/modules_disabled")); strings.TrimSpace(string(locked)) != "1" {
 		return ""
 	}
 	for _, module := range n.Modules() {
-		if _, err := os.Stat(o.path(filepath.Join("/sys/module", module))); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(nw.root, filepath.Join("/sys/module", module))); errors.Is(err, fs.ErrNotExist) {
 			return module
 		}
 	}
 	return ""
 }
 
-// find returns the source's node.hcl. The network that a downloaded node.hcl has set up may lack the way to its
-// source, such as the DHCP lease with the URL. The download then stands for the source until the next boot.
-func (o Options) find(ctx context.Context, sources *source.Sources) (source.Document, error) {
-	found, err := sources.Find(ctx)
-	if err == nil {
-		return found, nil
-	}
-	fetched, _ := readJSON[source.Document](o.Root, fetchedPath)
-	reloadsSource := o.trying() && o.trial.Sent == nil
-	if fetched == nil || reloadsSource {
-		return found, err
-	}
-	o.Log.WarnContext(ctx, "using the node.hcl that was read before the network changed", "error", err)
-	return *fetched, nil
-}
-
-// keepsNetwork refuses a reload that would change the network. Nobody could undo a wrong one from outside, and the
+// checkUnchanged refuses a reload that would change the network. Nobody could undo a wrong one from outside, and the
 // node cannot tell whether it is still reachable.
-func (o Options) keepsNetwork(document source.Document) error {
-	config, invalid := o.parse(document)
-	if o.Interfaces == nil || invalid != nil {
-		return nil // Run reports what is wrong
+func (nw network) checkUnchanged(block *netconf.Network) error {
+	if nw.interfaces == nil {
+		return nil
 	}
-	state, err := netconf.ReadState(o.Root)
-	if err != nil || sameNetwork(cmp.Or(state, &netconf.State{}).Block, config.Network) {
+	state, err := netconf.ReadState(nw.root)
+	if err != nil || sameNetwork(cmp.Or(state, &netconf.State{}).Block, block) {
 		return err
 	}
 	return hints.With(errors.New("the network block has changed, and a reload does not change the network"),
@@ -154,21 +152,20 @@ func sameNetwork(a, b *netconf.Network) bool {
 	return slices.Equal(first, second)
 }
 
-// awaitNetwork waits for all interfaces, whereas the boot has waited for one. What is still missing then goes to the
+// await waits for all interfaces, whereas the boot has waited for one. What is still missing then goes to the
 // console, and does not stop the node: it may serve without that interface.
-func (o Options) awaitNetwork(ctx context.Context, n *netconf.Network) {
+func (nw network) await(ctx context.Context, n *netconf.Network) {
 	list := n.Interfaces()
 	if len(list) == 0 {
 		return
 	}
-	seconds, _ := strconv.Atoi(o.Baked.Parameters[node.NetworkParameter])
 	var links []netconf.Link
 	var problems []string
-	for range wait.Every(250 * time.Millisecond).For(time.Duration(seconds) * time.Second).Attempts(ctx) {
+	for range wait.Every(250 * time.Millisecond).For(nw.patience).Attempts(ctx) {
 		var err error
-		links, err = o.Interfaces.Links()
+		links, err = nw.interfaces.Links()
 		if err != nil {
-			o.Log.WarnContext(ctx, "cannot check the network", "error", err)
+			nw.log.WarnContext(ctx, "cannot check the network", "error", err)
 			return
 		}
 		var awaited bool
@@ -178,10 +175,10 @@ func (o Options) awaitNetwork(ctx context.Context, n *netconf.Network) {
 		}
 	}
 	for _, problem := range problems {
-		o.Log.WarnContext(ctx, "network: "+problem)
+		nw.log.WarnContext(ctx, "network: "+problem)
 	}
 	if len(problems) > 0 {
-		o.Log.WarnContext(ctx, netconf.Ports(links))
+		nw.log.WarnContext(ctx, netconf.Ports(links))
 	}
 }
 
@@ -201,12 +198,12 @@ func networkProblems(list []netconf.Interface, links []netconf.Link) (problems [
 }
 
 // showPorts tells the author of an invalid node.hcl with a network block what the block can name.
-func (o Options) showPorts(ctx context.Context, document source.Document) {
+func (nw network) showPorts(ctx context.Context, document source.Document) {
 	opens := func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "network") }
-	if o.Interfaces == nil || !slices.ContainsFunc(strings.Split(string(document.Content), "\n"), opens) {
+	if nw.interfaces == nil || !slices.ContainsFunc(strings.Split(string(document.Content), "\n"), opens) {
 		return
 	}
-	if links, err := o.Interfaces.Links(); err == nil {
-		o.Log.InfoContext(ctx, netconf.Ports(links))
+	if links, err := nw.interfaces.Links(); err == nil {
+		nw.log.InfoContext(ctx, netconf.Ports(links))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -17,24 +18,24 @@ import (
 const dataUsedPath = "/var/lib/hostcheck/network-data-used"
 
 // ofEarlierRelease reports whether the node was created by a release that did not adapt a platform's network data.
-func (o Options) ofEarlierRelease() bool {
-	if _, err := os.Stat(o.path(dhcpIdentityPath)); err != nil {
-		return o.firstDHCPIdentity() == identityEarlier
+func (nw network) ofEarlierRelease() bool {
+	if _, err := os.Stat(filepath.Join(nw.root, dhcpIdentityPath)); err != nil {
+		return nw.firstDHCPIdentity() == identityEarlier
 	}
-	return o.dhcpIdentity() == identityEarlier
+	return nw.dhcpIdentity() == identityEarlier
 }
 
 // adaptAsEarlier keeps the addresses and routes by which the members know such a node. complete means that all the
 // data could be converted.
-func (o Options) adaptAsEarlier(ctx context.Context, data *cloud.Network, complete bool) node.AdaptedNetwork {
+func (nw network) adaptAsEarlier(ctx context.Context, data *cloud.Network, complete bool) node.AdaptedNetwork {
 	node.RankRoutesAsEarlier(&data.Network)
-	if _, err := os.Stat(o.path(dataUsedPath)); err != nil {
+	if _, err := os.Stat(filepath.Join(nw.root, dataUsedPath)); err != nil {
 		if reason := earlierRefusal(data, complete); reason != "" {
 			message := "the node stays on DHCP to keep its address, because a release before 0.4.0 refused these data"
 			return node.AdaptedNetwork{Lost: []string{message + " (" + reason + ")"}}
 		}
-		if err := atomicfile.WriteFile(o.path(dataUsedPath), nil, 0o644, atomicfile.Durable); err != nil {
-			o.Log.WarnContext(ctx, "cannot note that the node uses the platform's network data", "error", err)
+		if err := atomicfile.WriteFile(filepath.Join(nw.root, dataUsedPath), nil, 0o644, atomicfile.Durable); err != nil {
+			nw.log.WarnContext(ctx, "cannot note that the node uses the platform's network data", "error", err)
 		}
 	}
 	adapted := node.AdaptNetwork(data.Network)

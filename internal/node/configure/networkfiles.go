@@ -30,13 +30,13 @@ const (
 	fetchedPath = "/run/hostcheck/fetched.json"
 )
 
-// writeNetwork writes the files for the network in effect, and deletes those of an earlier one.
-func (o Options) writeNetwork(state *netconf.State) error {
+// writeFiles writes the files for the network in effect, and deletes those of an earlier one.
+func (nw network) writeFiles(state *netconf.State) error {
 	state.Merge()
 	n := state.Network
-	o.fitToMachine(n)
+	nw.fitToMachine(n)
 	files := map[string]string{hostnamePath: "", chronyPath: "", chronyOptionsPath: ""}
-	for _, name := range namesIn(o.path(networkdDirectory)) {
+	for _, name := range namesIn(filepath.Join(nw.root, networkdDirectory)) {
 		if strings.HasPrefix(name, networkd.Prefix) {
 			files[filepath.Join(networkdDirectory, name)] = ""
 		}
@@ -48,7 +48,7 @@ func (o Options) writeNetwork(state *netconf.State) error {
 		files[hostnamePath] = "kernel.hostname = " + n.Hostname + "\n"
 	}
 	if len(n.NTPServers)+len(n.NTSServers) > 0 {
-		image, err := text.ReadFile(o.path(chronyOfImage))
+		image, err := text.ReadFile(filepath.Join(nw.root, chronyOfImage))
 		if err != nil {
 			return fmt.Errorf("cannot read chrony's configuration: %w", err)
 		}
@@ -57,35 +57,35 @@ func (o Options) writeNetwork(state *netconf.State) error {
 	}
 	var errs []error
 	for path, content := range files {
-		errs = append(errs, o.writeOrRemove(path, content))
+		errs = append(errs, nw.writeOrRemove(path, content))
 	}
 	// Only Run, which knows the final network, deletes the list. A full disk must not cost the node its network: the
 	// kernel also loads these modules on demand.
 	if len(n.Modules()) > 0 {
-		if err := o.writeModules(n); err != nil {
-			o.Log.Warn("cannot note the network's kernel modules", "error", err)
+		if err := nw.writeModules(n); err != nil {
+			nw.log.Warn("cannot note the network's kernel modules", "error", err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (o Options) writeModules(n *netconf.Network) error {
-	return o.writeOrRemove(modulesPath, strings.Join(n.Modules(), "\n"))
+func (nw network) writeModules(n *netconf.Network) error {
+	return nw.writeOrRemove(modulesPath, strings.Join(n.Modules(), "\n"))
 }
 
-func (o Options) writeNetworkState(state *netconf.State) error {
+func (nw network) writeState(state *netconf.State) error {
 	content, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	return o.writeOrRemove(netconf.StatePath, string(content))
+	return nw.writeOrRemove(netconf.StatePath, string(content))
 }
 
 // writeOrRemove writes a file that everybody can read, or removes it if it would be empty.
-func (o Options) writeOrRemove(path, content string) (err error) {
+func (nw network) writeOrRemove(path, content string) (err error) {
 	if content != "" {
-		err = atomicfile.WriteFile(o.path(path), []byte(content), 0o644)
-	} else if err = os.Remove(o.path(path)); errors.Is(err, fs.ErrNotExist) {
+		err = atomicfile.WriteFile(filepath.Join(nw.root, path), []byte(content), 0o644)
+	} else if err = os.Remove(filepath.Join(nw.root, path)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {

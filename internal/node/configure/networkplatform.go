@@ -16,7 +16,7 @@ import (
 
 // usePlatform puts the usable part of a platform's network data into the state, and the reasons for the rest. data may
 // be nil. unconverted is why they are incomplete, or nil.
-func (o Options) usePlatform(ctx context.Context, state *netconf.State, source string, data *cloud.Network, unconverted error) {
+func (nw network) usePlatform(ctx context.Context, state *netconf.State, source string, data *cloud.Network, unconverted error) {
 	var lost []string
 	if unconverted != nil {
 		reasons, _ := hints.Split(unconverted.Error())
@@ -24,18 +24,18 @@ func (o Options) usePlatform(ctx context.Context, state *netconf.State, source s
 	}
 	if data != nil {
 		var adapted node.AdaptedNetwork
-		if o.ofEarlierRelease() {
-			adapted = o.adaptAsEarlier(ctx, data, unconverted == nil)
+		if nw.ofEarlierRelease() {
+			adapted = nw.adaptAsEarlier(ctx, data, unconverted == nil)
 		} else {
 			adapted = node.AdaptNetwork(data.Network)
 		}
 		state.Platform = &adapted.Network
-		portNotes := state.Platform.FindPorts(o.linksWithDrivers())
+		portNotes := state.Platform.FindPorts(nw.linksWithDrivers())
 		state.Notes = abridge(slices.Concat(portNotes, adapted.Notes, data.Notices))
 		lost = append(lost, adapted.Lost...)
 	}
 	for _, note := range state.Notes {
-		o.Log.WarnContext(ctx, "network data: "+note, "source", source)
+		nw.log.WarnContext(ctx, "network data: "+note, "source", source)
 	}
 	if len(lost) == 0 {
 		return
@@ -45,7 +45,7 @@ func (o Options) usePlatform(ctx context.Context, state *netconf.State, source s
 	if state.Platform != nil && state.Platform.Addressed() {
 		message = "a part of the platform's network data is left out"
 	}
-	o.Log.ErrorContext(ctx, message, "source", source, "error", state.Refused,
+	nw.log.ErrorContext(ctx, message, "source", source, "error", state.Refused,
 		"hint", "correct the platform's network data, or add a network block to node.hcl")
 }
 
@@ -62,17 +62,17 @@ func abridge(messages []string) (short []string) {
 }
 
 // linksWithDrivers returns nil if the links cannot be read, because most networks can be set up without them.
-func (o Options) linksWithDrivers() []netconf.Link {
-	if o.Interfaces == nil {
+func (nw network) linksWithDrivers() []netconf.Link {
+	if nw.interfaces == nil {
 		return nil
 	}
-	links, err := o.Interfaces.Links()
+	links, err := nw.interfaces.Links()
 	if err != nil {
-		o.Log.Warn("cannot list the network ports", "error", err)
+		nw.log.Warn("cannot list the network ports", "error", err)
 		return nil
 	}
 	for i, l := range links {
-		if driver, err := os.Readlink(o.path("/sys/class/net/" + l.Name + "/device/driver")); err == nil {
+		if driver, err := os.Readlink(filepath.Join(nw.root, "/sys/class/net/"+l.Name+"/device/driver")); err == nil {
 			links[i].Driver = filepath.Base(driver)
 		}
 	}

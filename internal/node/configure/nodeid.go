@@ -29,14 +29,10 @@ var nodeIDText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}|[A-Za-z0-9][A-Za-z0-9-]{2,62}-[0-9a-f]{8})\n$`)
 })
 
-// state are the files with the node's identity on the data partition.
-type state struct {
-	id, machine string // paths
-	random      io.Reader
-}
-
-func (o Options) state() state {
-	return state{o.path(NodeIDPath), o.path(MachinePath), o.Random}
+// nodeIDFiles are the files with the node's identity on the data partition.
+type nodeIDFiles struct {
+	root   string
+	random io.Reader
 }
 
 // nodeID returns the Raft node id, and creates it on the first boot.
@@ -46,8 +42,8 @@ func (o Options) state() state {
 // instance id alone would not do: an instance keeps it when it gets an empty disk. docs/development/code.md#design-decisions explains why.
 //
 // movedFrom identifies the machine that the partition may have been made on, according to node.hcl.
-func (s state) nodeID(machine cloud.MachineID, movedFrom string) (string, error) {
-	id, err := s.read()
+func (s nodeIDFiles) nodeID(machine cloud.MachineID, movedFrom string) (string, error) {
+	id, err := readNodeID(s.root)
 	if err == nil {
 		return id, s.checkMachine(id, machine, movedFrom)
 	}
@@ -60,8 +56,9 @@ func (s state) nodeID(machine cloud.MachineID, movedFrom string) (string, error)
 	return id, nil
 }
 
-func (s state) create(machine cloud.MachineID) (string, error) {
-	if err := os.MkdirAll(filepath.Dir(s.id), 0o755); err != nil {
+func (s nodeIDFiles) create(machine cloud.MachineID) (string, error) {
+	path := filepath.Join(s.root, NodeIDPath)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
 	}
 	id, err := newNodeID(s.random, machine)
@@ -70,33 +67,42 @@ func (s state) create(machine cloud.MachineID) (string, error) {
 	}
 	// The machine first, so that it is recorded for every id.
 	if names := machine.Names(); len(names) > 0 {
-		if err := atomicfile.WriteFile(s.machine, []byte(strings.Join(names, "\n")+"\n"), 0o644, atomicfile.Durable); err != nil {
+		record := []byte(strings.Join(names, "\n") + "\n")
+		if err := atomicfile.WriteFile(filepath.Join(s.root, MachinePath), record, 0o644, atomicfile.Durable); err != nil {
 			return "", err
 		}
 	}
-	err = atomicfile.WriteFile(s.id, []byte(id+"\n"), 0o644, atomicfile.Durable, atomicfile.Exclusive)
+	err = atomicfile.WriteFile(path, []byte(id+"\n"), 0o644, atomicfile.Durable, atomicfile.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
-		return s.read()
+		return readNodeID(s.root)
 	}
 	return id, err
 }
 
-func (s state) read() (string, error) {
-	content, err := text.ReadFile(s.id)
+func readNodeID(root string) (string, error) {
+	path := filepath.Join(root, NodeIDPath)
+	content, err := text.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("cannot read the node id: %w", err)
 	}
 	if !nodeIDText().Match(content) {
-		return "", hints.With(fmt.Errorf("invalid node id in %s", s.id),
+		return "", hints.With(fmt.Errorf("invalid node id in %s", path),
 			"if the node is a member of a cluster, retire it and start a new node; if it never joined, delete the file")
 	}
 	return string(content[:len(content)-1]), nil
 }
 
+// isNewNode reports whether the node lacks an id. Such a node has no data, so refusing its start costs the cluster nothing.
+func isNewNode(root string) bool {
+	_, err := readNodeID(root)
+	return err != nil
+}
+
 // checkMachine rejects a data partition of another machine. It may be a copy, which cannot be told from a disk that was moved, and two members
 // with the same id and history would destroy the cluster.
-func (s state) checkMachine(id string, machine cloud.MachineID, movedFrom string) error {
-	content, err := text.ReadFile(s.machine)
+func (s nodeIDFiles) checkMachine(id string, machine cloud.MachineID, movedFrom string) error {
+	path := filepath.Join(s.root, MachinePath)
+	content, err := text.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // made on a machine without identifiers
 	}
@@ -106,7 +112,7 @@ func (s state) checkMachine(id string, machine cloud.MachineID, movedFrom string
 	recorded := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
 	for _, name := range recorded {
 		if !all.Providers().IsMachineName(name) {
-			return hints.With(fmt.Errorf("invalid machine in %s", s.machine), "start a new node with an empty data disk, and remove this one from the cluster")
+			return hints.With(fmt.Errorf("invalid machine in %s", path), "start a new node with an empty data disk, and remove this one from the cluster")
 		}
 		if name == movedFrom {
 			return nil

@@ -37,14 +37,14 @@ type ownIssuer struct {
 func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, config *node.Config, m reference.Material,
 	names []string,
 ) (_ reference.Material, notRenewed, err error) {
-	lock, err := o.lockKeyring(ctx)
+	lock, err := keyringStore{o.Root, o.Log}.lock(ctx)
 	if err != nil {
 		return m, nil, err
 	}
 	defer lock.Close()
 	c := &ownIssuer{Options: o, config: config, needs: keyring.Needs{Names: names, CA: m.CA, Now: o.Now()}}
 	var unreadable error
-	c.ring, unreadable = o.readKeyring(ctx)
+	c.ring, unreadable = keyringStore{o.Root, o.Log}.read(ctx)
 	noFallback := c.readFallback(ctx, reader.WithCAs(m.CA))
 	problem := unreadable
 	if unreadable == nil { // Otherwise a new certificate could replace keys that are only out of reach.
@@ -103,9 +103,8 @@ const (
 func (c *ownIssuer) best() (keyring.Pair, pairKind) {
 	pairs := slices.Concat(c.ring.Pairs, c.fallback)
 	i := c.needs.Best(pairs)
-	_, noID := c.state().read()
 	switch {
-	case i < 0, noID != nil && c.needs.Expired(pairs[i]):
+	case i < 0, isNewNode(c.Root) && c.needs.Expired(pairs[i]):
 		return keyring.Pair{}, none
 	case i < len(c.ring.Pairs):
 		return pairs[i], ofKeyring
@@ -146,7 +145,7 @@ func (c *ownIssuer) install(chain []byte) error {
 
 // renew does nothing if no certificate can log in. The caller sees that from the best pair.
 func (c *ownIssuer) renew(ctx context.Context) error {
-	inUse := c.pairInUse()
+	inUse := ownServers{c.Root, c.Server, c.Baked.APIPort}.pairInUse()
 	logins := slices.Concat(c.ring.Pairs, c.fallback, inUse) // A pair for other names or another CA may still log in.
 	patience := renewalPatience
 	if best, kind := c.best(); kind != none {
@@ -159,12 +158,12 @@ func (c *ownIssuer) renew(ctx context.Context) error {
 	if len(logins) == 0 {
 		return nil
 	}
-	if err := c.checkClient(logins[0].PEM(), c.needs.CA); err != nil {
+	if err := checkClient(c.Now(), logins[0].PEM(), c.needs.CA); err != nil {
 		return hints.With(fmt.Errorf("the node cannot log in: %s", reasonOf(err)), signHint)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	renewed, err := c.ownCluster(c.config, c.needs.CA).Renew(ctx, logins[0], c.needs)
+	renewed, err := ownServers{c.Root, c.Server, c.Baked.APIPort}.ownCluster(c.config, c.needs.CA).Renew(ctx, logins[0], c.needs)
 	if err != nil {
 		return err
 	}
@@ -177,7 +176,7 @@ func (c *ownIssuer) keepPair(pair keyring.Pair) error {
 	if !c.mayReturn() {
 		ring.Pairs = ring.Pairs[:1]
 	}
-	if err := c.writeKeyring(ring); err != nil {
+	if err := (keyringStore{c.Root, c.Log}).write(ring); err != nil {
 		return err
 	}
 	c.ring = ring
@@ -242,7 +241,7 @@ func (c *ownIssuer) judgeTrial(pair keyring.Pair, notRenewed error) error {
 
 // addedNames returns the names that the trial adds on a node that had this issuer before.
 func (c *ownIssuer) addedNames() []string {
-	before, invalid := c.parse(source.Document{Content: c.trial.Previous})
+	before, invalid := parse(c.image(), source.Document{Content: c.trial.Previous})
 	if invalid != nil || c.previous == nil || before.TLS.ClusterIssuer() == nil {
 		return nil
 	}

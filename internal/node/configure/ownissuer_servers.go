@@ -2,10 +2,12 @@ package configure
 
 import (
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/keyring"
@@ -13,10 +15,17 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
+// ownServers finds the servers of the node's own cluster.
+type ownServers struct {
+	root    string
+	product server.Product
+	apiPort int
+}
+
 // ownCluster describes where the node renews its certificate, and with which logins.
-func (o Options) ownCluster(config *node.Config, ca []byte) issue.Cluster {
+func (s ownServers) ownCluster(config *node.Config, ca []byte) issue.Cluster {
 	c := issue.Cluster{ClusterIssuer: *config.TLS.ClusterIssuer(), AuthMount: "cert"}
-	c.Servers = append(o.localServer(), o.memberServers(config, ca)...)
+	c.Servers = append(s.localServer(), s.memberServers(config, ca)...)
 	if config.Auth == nil {
 		return c
 	}
@@ -29,8 +38,8 @@ func (o Options) ownCluster(config *node.Config, ca []byte) issue.Cluster {
 }
 
 // pairInUse returns the pair that an earlier run of this boot has given to the server, if there is one.
-func (o Options) pairInUse() []keyring.Pair {
-	files, err := readFiles(o.path(tlsDirectory(o.Server)))
+func (s ownServers) pairInUse() []keyring.Pair {
+	files, err := readFiles(filepath.Join(s.root, tlsDirectory(s.product)))
 	if err != nil {
 		return nil
 	}
@@ -42,13 +51,13 @@ func (o Options) pairInUse() []keyring.Pair {
 }
 
 // localServer returns the node's own server as it runs now, which may be with other names and CAs than in node.hcl.
-func (o Options) localServer() []vault.Options {
-	id, unconfigured := o.readIdentity()
-	inUse := o.pairInUse()
+func (s ownServers) localServer() []vault.Options {
+	id, unconfigured := readIdentity(s.root)
+	inUse := s.pairInUse()
 	if unconfigured != nil || len(inUse) == 0 {
 		return nil
 	}
-	address := serverURL("127.0.0.1", o.Baked.APIPort)
+	address := serverURL("127.0.0.1", s.apiPort)
 	if id.Access.Restricted {
 		address = "https://" + id.Access.Local().String()
 	}
@@ -56,11 +65,11 @@ func (o Options) localServer() []vault.Options {
 }
 
 // memberServers returns the leaders of node.hcl, and the members that the agent has last seen.
-func (o Options) memberServers(config *node.Config, ca []byte) []vault.Options {
+func (s ownServers) memberServers(config *node.Config, ca []byte) []vault.Options {
 	members := slices.Clone(config.Join.Leaders)
-	if seen, _ := readJSON[[]struct{ Host string }](o.Root, node.MembersPath); seen != nil {
+	if seen, _ := readJSON[[]struct{ Host string }](s.root, node.MembersPath); seen != nil {
 		for _, m := range *seen {
-			members = append(members, node.Leader{Address: serverURL(m.Host, o.Baked.APIPort), ServerName: config.Join.ServerName})
+			members = append(members, node.Leader{Address: serverURL(m.Host, s.apiPort), ServerName: config.Join.ServerName})
 		}
 	}
 	roots := certificates.Pool(ca)
@@ -69,7 +78,7 @@ func (o Options) memberServers(config *node.Config, ca []byte) []vault.Options {
 		if config.Access.Restricted {
 			m.Address = serverURL(node.Host(m.Address), config.Access.MemberPort)
 		}
-		if !slices.ContainsFunc(servers, func(s vault.Options) bool { return s.Address == m.Address }) {
+		if !slices.ContainsFunc(servers, func(known vault.Options) bool { return known.Address == m.Address }) {
 			servers = append(servers, vault.Options{Address: m.Address, ServerName: m.ServerName, CAs: roots})
 		}
 	}

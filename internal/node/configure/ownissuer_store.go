@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -19,9 +20,15 @@ import (
 // keyringLockPath keeps a run and a renewal from overwriting each other's keys.
 const keyringLockPath = "/run/hostcheck/keyring.lock"
 
-// lockKeyring holds the lock until the file is closed.
-func (o Options) lockKeyring(ctx context.Context) (*os.File, error) {
-	path := o.path(keyringLockPath)
+// keyringStore keeps the keys and certificates of a node with issuer "cluster".
+type keyringStore struct {
+	root string
+	log  *slog.Logger
+}
+
+// lock holds the lock until the file is closed.
+func (s keyringStore) lock(ctx context.Context) (*os.File, error) {
+	path := filepath.Join(s.root, keyringLockPath)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
@@ -37,9 +44,9 @@ func (o Options) lockKeyring(ctx context.Context) (*os.File, error) {
 	return lock, nil
 }
 
-// readKeyring begins anew if the keyring is damaged, so that an operator can give the node another certificate.
-func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
-	content, err := keystore.Store{Root: o.Root}.Read(keyring.Secret)
+// read begins anew if the keyring is damaged, so that an operator can give the node another certificate.
+func (s keyringStore) read(ctx context.Context) (keyring.Keyring, error) {
+	content, err := keystore.Store{Root: s.root}.Read(keyring.Secret)
 	if errors.Is(err, fs.ErrNotExist) {
 		return keyring.Keyring{}, nil
 	}
@@ -54,14 +61,14 @@ func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
 		return keyring.Keyring{}, fmt.Errorf("cannot read the node's key: %w", err)
 	}
 	if err != nil {
-		o.Log.ErrorContext(ctx, "the node's stored key is damaged, so it makes a new one", "error", err)
+		s.log.ErrorContext(ctx, "the node's stored key is damaged, so it makes a new one", "error", err)
 		return keyring.Keyring{}, nil
 	}
 	return ring, nil
 }
 
-func (o Options) writeKeyring(ring keyring.Keyring) error {
-	store := keystore.Store{Root: o.Root}
+func (s keyringStore) write(ring keyring.Keyring) error {
+	store := keystore.Store{Root: s.root}
 	previous, _ := store.Read(keyring.Secret) // A damaged keyring is replaced.
 	content, err := ring.Replace(previous)
 	if err == nil {

@@ -68,9 +68,9 @@ func (o Options) forgetPrevious() error {
 func (o Options) inUse() (*previous, error) {
 	p := &previous{ID: o.trial.PreviousID}
 	var errs [6]error
-	p.Identity, errs[0] = o.readIdentity()
+	p.Identity, errs[0] = readIdentity(o.Root)
 	p.TLS, errs[1] = readFiles(o.path(node.AgentTLS))
-	p.Seal, errs[2] = readFiles(o.path(sealDirectory(o.Server)))
+	p.Seal, errs[2] = readFiles(o.path(render.SealDirectory(o.Server)))
 	p.Settings, errs[3] = readFiles(o.path(render.SettingsDirectory(o.Server)))
 	p.Logs, errs[4] = readFiles(o.path(logsDirectory))
 	p.Proxy, errs[5] = readJSON[proxy.Settings](o.Root, proxy.Path)
@@ -81,7 +81,7 @@ func (o Options) inUse() (*previous, error) {
 		}
 		p.License = license
 	}
-	if settings, on := o.lastOperator(); on {
+	if settings, on := lastOperator(o.Root); on {
 		p.Operator = &settings
 	}
 	return p, errors.Join(errs[:]...)
@@ -155,13 +155,20 @@ func secretsOf(files map[string][]byte) map[string]reference.Secret {
 // reads the CA certificates again if it can: the removal of a CA is a revocation, which a failed reload must not undo.
 func (o Options) operatorOfRun(ctx context.Context, config *node.Config) error {
 	if !o.restores() || o.previous.Operator == nil {
-		return o.applyOperator(ctx, config.Operator, config.TLS.CA)
+		return o.operatorAPI().apply(ctx, config.Operator, config.TLS.CA)
 	}
-	if err := o.startOperator(ctx, *o.previous.Operator); err != nil {
+	if err := o.operatorAPI().start(ctx, *o.previous.Operator); err != nil {
 		return err
 	}
-	if err := o.applyOperator(ctx, config.Operator, config.TLS.CA); err != nil {
+	if err := o.operatorAPI().apply(ctx, config.Operator, config.TLS.CA); err != nil {
 		o.Log.WarnContext(ctx, "operator: the previous CA certificates stay in use", "error", err)
 	}
 	return nil
+}
+
+func (o Options) operatorAPI() operatorAPI {
+	if o.trial == nil {
+		return newOperatorAPI(o, nil)
+	}
+	return newOperatorAPI(o, o.trial.Terms.Issuers)
 }

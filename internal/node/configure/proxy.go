@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -20,27 +21,27 @@ import (
 const probeAccount = "hostcheck-diagnose"
 
 // applyProxy writes the proxy's settings for hostcheck and for the server, or removes them.
-func (o Options) applyProxy(ctx context.Context, config *node.Config) error {
+func (f firewallSetup) applyProxy(ctx context.Context, config *node.Config, restored *proxy.Settings) error {
 	if config.Proxy == nil {
 		for _, path := range []string{proxy.Path, proxy.ServerEnvironment} {
-			if err := os.Remove(o.path(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := os.Remove(filepath.Join(f.root, path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
 		return nil
 	}
-	if o.restores() && o.previous.Proxy != nil {
-		return o.writeProxy(*o.previous.Proxy)
+	if restored != nil {
+		return f.writeProxy(*restored)
 	}
-	settings := config.ProxySettings(o.Baked.MetadataEgress)
+	settings := config.ProxySettings(f.baked.MetadataEgress)
 	if from := config.Proxy.Credentials; from != "" {
 		// The exceptions decide how the node reaches a secret store that has the credentials.
-		if _, err := os.Stat(o.path(proxy.Path)); err != nil {
-			if err := o.writeProxy(settings); err != nil {
+		if _, err := os.Stat(filepath.Join(f.root, proxy.Path)); err != nil {
+			if err := f.writeProxy(settings); err != nil {
 				return err
 			}
 		}
-		line, err := o.reader().Line(ctx, from)
+		line, err := f.reader.Line(ctx, from)
 		if err != nil {
 			return fmt.Errorf("proxy.credentials: %w", err)
 		}
@@ -51,11 +52,11 @@ func (o Options) applyProxy(ctx context.Context, config *node.Config) error {
 		}
 		settings.URL = strings.Replace(settings.URL, "://", "://"+url.UserPassword(user, password).String()+"@", 1)
 	}
-	return o.writeProxy(settings)
+	return f.writeProxy(settings)
 }
 
-func (o Options) writeProxy(settings proxy.Settings) error {
-	group, err := lookupOwner(o.path("/etc"), probeAccount)
+func (f firewallSetup) writeProxy(settings proxy.Settings) error {
+	group, err := lookupOwner(filepath.Join(f.root, "/etc"), probeAccount)
 	if err != nil {
 		return err
 	}
@@ -63,6 +64,6 @@ func (o Options) writeProxy(settings proxy.Settings) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(group.file(o.path(proxy.Path), content),
-		atomicfile.WriteFile(o.path(proxy.ServerEnvironment), settings.Environment(), 0o600))
+	return errors.Join(group.file(filepath.Join(f.root, proxy.Path), content),
+		atomicfile.WriteFile(filepath.Join(f.root, proxy.ServerEnvironment), settings.Environment(), 0o600))
 }

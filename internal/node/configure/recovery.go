@@ -20,6 +20,7 @@ import (
 	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
@@ -52,20 +53,20 @@ type Recovery struct {
 // partitions.
 func Recover(ctx context.Context, o Options) (Recovery, error) {
 	var none Recovery
-	id, err := o.readIdentity()
+	id, err := readIdentity(o.Root)
 	if err != nil {
 		return none, err
 	}
-	document, err := o.readDocument()
+	document, err := readDocument(o.Root)
 	if err != nil {
 		return none, err
 	}
-	config, err := o.parse(document)
+	config, err := parse(o.image(), document)
 	if err != nil {
 		return none, err
 	}
 	subject := validate.Node{Config: config, Baked: o.Baked, Encrypts: true}
-	errs := append(o.checkProtection(), subject.Refuses(validate.FirstBoot))
+	errs := append(checkProtection(o.Root), subject.Refuses(validate.FirstBoot))
 	if err := errors.Join(errs...); err != nil {
 		return none, fmt.Errorf("cannot create the data partitions: %w", err)
 	}
@@ -79,8 +80,9 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 	}
 	result := Recovery{KeyID: key.id}
 	name := id.NodeID + "." + key.id + ".age"
+	delivery := keyDelivery{o.Root, o.reader(), o.Network}
 	for _, place := range config.Recovery.DeliverTo {
-		where, err := o.deliver(ctx, place, name, sealed)
+		where, err := delivery.deliver(ctx, place, name, sealed)
 		if err != nil {
 			// The key opens nothing, and each attempt makes another one.
 			_ = os.Remove(o.path(path.Join(RecoveryDirectory, name)))
@@ -95,23 +97,23 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 }
 
 // checkProtection returns the reasons why another system that boots on this machine could get the keys.
-func (o Options) checkProtection() []error {
+func checkProtection(root string) []error {
 	var errs []error
-	if on, state := source.SecureBoot(o.Root); !on {
+	if on, state := source.SecureBoot(root); !on {
 		errs = append(errs, hints.With(fmt.Errorf("the firmware does not enforce Secure Boot (%s)", state),
 			"sign the image, enroll its keys in the firmware and enable Secure Boot, or bake with data_encryption = none"))
 	}
-	if version, err := text.ReadFile(o.path("/sys/class/tpm/tpm0/tpm_version_major")); err != nil || strings.TrimSpace(string(version)) != "2" {
+	if version, err := text.ReadFile(filepath.Join(root, "/sys/class/tpm/tpm0/tpm_version_major")); err != nil || strings.TrimSpace(string(version)) != "2" {
 		errs = append(errs, hints.With(errors.New("no TPM 2.0 found"), "enable it in the firmware, or bake with data_encryption = none"))
 	}
 	for _, name := range []string{"tpm2-pcr-public-key.pem", "tpm2-pcr-signature.json"} {
-		if _, err := os.Stat(o.path(path.Join("/run/systemd", name))); err != nil {
+		if _, err := os.Stat(filepath.Join(root, path.Join("/run/systemd", name))); err != nil {
 			errs = append(errs, hints.With(fmt.Errorf("the image has no signed PCR policy (%s)", name),
 				"bake it with a key for PCR policies"))
 			break
 		}
 	}
-	return append(errs, o.checkAdditions()...)
+	return append(errs, checkAdditions(root)...)
 }
 
 // unusedPCR is PCR 12 without additions: systemd-stub extends it with everything that is not part of the signed image (kernel arguments, addons,
@@ -120,8 +122,8 @@ var unusedPCR = strings.Repeat("0", 2*sha256.Size)
 
 // checkAdditions checks that nothing was added to the signed image. Keys would be sealed to the additions as well, and be lost once those change, as a
 // node.hcl on the ESP does. A node.hcl from any other source is not measured.
-func (o Options) checkAdditions() []error {
-	value, err := text.ReadFile(o.path("/sys/class/tpm/tpm0/pcr-sha256/12"))
+func checkAdditions(root string) []error {
+	value, err := text.ReadFile(filepath.Join(root, "/sys/class/tpm/tpm0/pcr-sha256/12"))
 	if err != nil {
 		return []error{fmt.Errorf("cannot read PCR 12: %w", err)}
 	}
@@ -132,15 +134,22 @@ func (o Options) checkAdditions() []error {
 	return nil
 }
 
+// keyDelivery takes the encrypted recovery key to its destinations.
+type keyDelivery struct {
+	root    string
+	reader  reference.Reader
+	fetcher fetch.Fetcher
+}
+
 // deliver stores the encrypted key at a destination, verifies it, and returns its path or URL.
-func (o Options) deliver(ctx context.Context, place, name string, sealed []byte) (string, error) {
+func (d keyDelivery) deliver(ctx context.Context, place, name string, sealed []byte) (string, error) {
 	if place == node.OnNode {
 		where := path.Join(RecoveryDirectory, name)
-		return where, o.store(where, sealed)
+		return where, d.store(where, sealed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
-	reader, err := o.uploader()
+	reader, err := d.uploader()
 	if err != nil {
 		return "", err
 	}
@@ -148,8 +157,8 @@ func (o Options) deliver(ctx context.Context, place, name string, sealed []byte)
 }
 
 // store writes the encrypted key to the node itself.
-func (o Options) store(where string, sealed []byte) error {
-	file := o.path(where)
+func (d keyDelivery) store(where string, sealed []byte) error {
+	file := filepath.Join(d.root, where)
 	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
 		err = atomicfile.WriteFile(file, sealed, 0o644, atomicfile.Durable)
@@ -168,17 +177,17 @@ func (o Options) store(where string, sealed []byte) error {
 }
 
 // uploader authenticates with the TLS material of this boot.
-func (o Options) uploader() (reference.Reader, error) {
+func (d keyDelivery) uploader() (reference.Reader, error) {
 	material := map[string][]byte{}
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
-		content, err := text.ReadFile(o.path(path.Join(node.AgentTLS, name)))
+		content, err := text.ReadFile(filepath.Join(d.root, path.Join(node.AgentTLS, name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return reference.Reader{}, fmt.Errorf("cannot read the node's TLS material: %w", err)
 		}
 		material[name] = content
 	}
-	reader := o.reader().WithCAs(material["ca.crt"])
-	reader.Fetcher = o.Network
+	reader := d.reader.WithCAs(material["ca.crt"])
+	reader.Fetcher = d.fetcher
 	if pair, err := tls.X509KeyPair(material["tls.crt"], material["tls.key"]); err == nil {
 		reader.Certificate = []tls.Certificate{pair}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,8 +16,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
 
 // Renewal is the result of Renew.
@@ -29,99 +32,123 @@ type Renewal struct {
 
 // Renew reads the references of node.hcl again. New TLS material replaces the old if it is valid, and reload makes the server use it; the agent
 // notices it by itself. Invalid material is an error, and the old stays in use. Other changes of node.hcl wait for the next boot.
-//
-// The agent's copy is replaced last, after the reload, so that the next run repeats a failed reload.
-func Renew(ctx context.Context, o Options, reload func(context.Context) error) (done Renewal, err error) {
+func Renew(ctx context.Context, o Options, reload func(context.Context) error) (Renewal, error) {
 	o.renewing = true
-	id, err := o.readIdentity()
+	id, err := readIdentity(o.Root)
 	if err != nil {
 		return Renewal{}, err
 	}
-	if _, err := os.Stat(o.path(trialPath)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(o.Root, trialPath)); errors.Is(err, fs.ErrNotExist) {
 		_ = o.forgetPrevious() // The operation that has accepted a trial may not delete the copy.
 	}
-	document, err := o.readDocument()
+	document, err := readDocument(o.Root)
 	if err != nil {
 		return Renewal{}, err
 	}
-	config, err := o.parse(document)
+	config, err := parse(o.image(), document)
 	if err != nil {
 		return Renewal{}, err
 	}
 	own := addresses{id.APIAddr, id.ClusterAddr}
 	in, unread := o.read(ctx, config, own)
-	o.publishEnrolment(ctx, config, own, in)
+	keyringStore{o.Root, o.Log}.publishEnrolment(ctx, config, own, in)
 	if in.materialErr != nil {
 		return Renewal{}, unread
 	}
-	defer func() { err = errors.Join(in.notRenewed, in.listenerErr, unread, err) }() // the rest is renewed all the same
-	if err := o.checkRenewed(in.material, id.APIAddr); err != nil {
-		return Renewal{}, err
+	problems := errors.Join(in.notRenewed, in.listenerErr, unread) // The rest is renewed all the same.
+	if err := checkRenewed(o.Now(), in.material, id.APIAddr); err != nil {
+		return Renewal{}, errors.Join(problems, err)
 	}
-	o.warnClients(ctx, config, in)
-	operatorErr := o.renewOperator(ctx, config, in.material)
-	defer func() { err = errors.Join(err, operatorErr) }()
-	group, err := lookupOwner(o.path("/etc"), o.Server.Account)
+	warnClients(ctx, o.Log, o.Now(), config, in)
+	operatorErr := newOperatorAPI(o, nil).renew(ctx, config, in.material)
+	r := renewer{serviceFiles: newServiceFiles(o), log: o.Log, reload: reload}
+	err = r.renew(ctx, config, id, in, unread == nil)
+	return r.done, errors.Join(problems, err, operatorErr)
+}
+
+// renewer replaces the files of services that are running.
+type renewer struct {
+	serviceFiles
+	log    *slog.Logger
+	reload func(context.Context) error
+	group  owner
+	done   Renewal
+}
+
+// renew replaces the certificates even if the inputs are not complete, because a certificate must not expire while the
+// source of another secret is away.
+func (r *renewer) renew(ctx context.Context, config *node.Config, id node.Identity, in inputs, complete bool) error {
+	var err error
+	r.group, err = lookupOwner(filepath.Join(r.root, "/etc"), r.product.Account)
 	if err != nil {
-		return Renewal{}, err
+		return err
 	}
-	done = Renewal{NotAfter: in.expires()}
-	// The certificate must not expire because the source of another secret is away.
-	if unread == nil {
-		err = o.renewOthers(ctx, group, config, id, in, reload, &done)
+	r.done.NotAfter = in.expires()
+	if complete {
+		err = r.renewOthers(ctx, config, id, in)
 	} else {
-		err = o.renewClientListener(ctx, group, in, reload)
+		err = r.renewClientListener(ctx, in)
 	}
 	if err != nil {
-		return done, err
+		return err
 	}
-	files := tlsFiles(in.material)
-	if sameFiles(o.path(node.AgentTLS), files) {
-		return done, nil
+	return r.renewTLS(ctx, config, id, in.material)
+}
+
+// renewTLS replaces the agent's copy last, after the reload, so that the next run repeats a failed reload.
+func (r *renewer) renewTLS(ctx context.Context, config *node.Config, id node.Identity, m reference.Material) error {
+	files := tlsFiles(m)
+	agentsCopy := filepath.Join(r.root, node.AgentTLS)
+	if sameFiles(agentsCopy, files) {
+		return nil
 	}
-	if id.CA != string(in.material.CA) {
-		id.CA = string(in.material.CA)
-		if err := o.writeIdentity(id); err != nil {
-			return done, err
+	if id.CA != string(m.CA) {
+		id.CA = string(m.CA)
+		if err := writeIdentity(r.root, id); err != nil {
+			return err
 		}
 	}
-	if err := group.fileset(o.path(tlsDirectory(o.Server)), 0o750, 0o640, files); err != nil {
-		return done, err
+	if err := r.group.fileset(filepath.Join(r.root, tlsDirectory(r.product)), 0o750, 0o640, files); err != nil {
+		return err
 	}
-	if err := reload(ctx); err != nil {
-		return done, fmt.Errorf("cannot reload %s with the new TLS material: %w", o.Server.Name, err)
+	if err := r.reload(ctx); err != nil {
+		return fmt.Errorf("cannot reload %s with the new TLS material: %w", r.product.Name, err)
 	}
-	if err := group.fileset(o.path(node.AgentTLS), 0o700, 0o600, files); err != nil {
-		return done, err
+	if err := r.group.fileset(agentsCopy, 0o700, 0o600, files); err != nil {
+		return err
 	}
-	done.TLS = true
-	done.Logs = done.Logs || config.Logs != nil && o.Baked.LogShipping
-	return done, nil
+	r.done.TLS = true
+	r.done.Logs = r.done.Logs || r.shipsLogs(config)
+	return nil
+}
+
+func (r *renewer) shipsLogs(config *node.Config) bool {
+	return config.Logs != nil && r.baked.LogShipping
 }
 
 // renewOthers replaces the secrets of the seal, the CA certificates of the log receiver and the licence.
-func (o Options) renewOthers(ctx context.Context, group owner, config *node.Config, id node.Identity, in inputs, reload func(context.Context) error, done *Renewal) (err error) {
-	if done.Seal, err = o.renewSeal(ctx, group, config.Seal, id.Seal, in.seal); err != nil {
+func (r *renewer) renewOthers(ctx context.Context, config *node.Config, id node.Identity, in inputs) (err error) {
+	if r.done.Seal, err = r.renewSeal(ctx, config.Seal, id.Seal, in.seal); err != nil {
 		return err
 	}
-	if config.Logs != nil && o.Baked.LogShipping && !sameFiles(o.path(logsDirectory), logsFiles(config.Logs, in.logsCA)) {
-		if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
+	if r.shipsLogs(config) && !sameFiles(filepath.Join(r.root, logsDirectory), logsFiles(config.Logs, in.logsCA)) {
+		if err := r.writeLogs(r.group, config.Logs, in.logsCA); err != nil {
 			return err
 		}
-		done.Logs = true
+		r.done.Logs = true
 	}
-	if err := o.renewSettings(ctx, group, in.settings, reload); err != nil {
+	if err := r.renewSettings(ctx, in.settings); err != nil {
 		return err
 	}
 	if config.License != nil {
-		return o.renewLicense(ctx, group, in.license, reload)
+		return r.renewLicense(ctx, in.license)
 	}
 	return nil
 }
 
 // checkRenewed treats warnings as errors: by now the clock is synchronized, and the old material works.
-func (o Options) checkRenewed(m reference.Material, apiAddr string) error {
-	warnings, err := reference.CheckTLS(m, []string{node.Host(apiAddr)}, o.Now())
+func checkRenewed(now time.Time, m reference.Material, apiAddr string) error {
+	warnings, err := reference.CheckTLS(m, []string{node.Host(apiAddr)}, now)
 	for _, w := range warnings {
 		err = errors.Join(err, errors.New(w))
 	}
@@ -132,21 +159,21 @@ func (o Options) checkRenewed(m reference.Material, apiAddr string) error {
 }
 
 // renewSeal replaces the secrets of the seal, unless its type or options have changed.
-func (o Options) renewSeal(ctx context.Context, group owner, seal node.Seal, started string, secrets map[string]reference.Secret) (bool, error) {
-	directory, files := o.path(sealDirectory(o.Server)), sealFiles(secrets)
+func (r *renewer) renewSeal(ctx context.Context, seal node.Seal, started string, secrets map[string]reference.Secret) (bool, error) {
+	directory, files := filepath.Join(r.root, render.SealDirectory(r.product)), sealFiles(secrets)
 	if sameFiles(directory, files) {
 		return false, nil
 	}
 	if seal.Type != started || !slices.Equal(namesIn(directory), slices.Sorted(maps.Keys(files))) {
-		o.Log.WarnContext(ctx, "the seal in node.hcl has changed: the change takes effect at the next boot")
+		r.log.WarnContext(ctx, "the seal in node.hcl has changed: the change takes effect at the next boot")
 		return false, nil
 	}
-	return true, group.fileset(directory, 0o750, 0o640, files)
+	return true, r.group.fileset(directory, 0o750, 0o640, files)
 }
 
-func (o Options) readIdentity() (node.Identity, error) {
+func readIdentity(root string) (node.Identity, error) {
 	var id node.Identity
-	content, err := text.ReadFile(o.path(node.IdentityPath))
+	content, err := text.ReadFile(filepath.Join(root, node.IdentityPath))
 	if errors.Is(err, fs.ErrNotExist) {
 		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service fails; imagebuild node logs, or journalctl, shows its log")
 	}
@@ -183,4 +210,66 @@ func namesIn(directory string) []string {
 		names = append(names, e.Name())
 	}
 	return names
+}
+
+// renewSettings replaces the files of the server block, unless node.hcl now refers to others. At a reload the server
+// reads those for Consul again; it reads the CA of a listener's clients only when it starts. A failed reload restores
+// the old files, so that the next run repeats both.
+func (r *renewer) renewSettings(ctx context.Context, secrets map[string]reference.Secret) error {
+	directory, files := filepath.Join(r.root, render.SettingsDirectory(r.product)), sealFiles(secrets)
+	names := namesIn(directory)
+	if len(files) == 0 || sameFiles(directory, files) || !slices.Equal(names, slices.Sorted(maps.Keys(files))) {
+		return nil
+	}
+	old := map[string][]byte{}
+	for _, name := range names {
+		content, err := text.ReadFile(directory + "/" + name)
+		if err != nil {
+			return err
+		}
+		old[name] = content
+	}
+	if err := r.group.fileset(directory, 0o750, 0o640, files); err != nil {
+		return err
+	}
+	if err := r.reload(ctx); err != nil {
+		err = fmt.Errorf("cannot reload %s with the new files of the server block: %w", r.product.Name, err)
+		return errors.Join(err, r.group.fileset(directory, 0o750, 0o640, old))
+	}
+	r.log.InfoContext(ctx, "the files of the server block or of client_listener were renewed; a new tls_client_ca_file takes effect when the server restarts")
+	return nil
+}
+
+// renewClientListener replaces only the listener's files, for a renewal that could not read some other reference.
+func (r *renewer) renewClientListener(ctx context.Context, in inputs) error {
+	files, err := readFiles(filepath.Join(r.root, render.SettingsDirectory(r.product)))
+	if err != nil {
+		return err
+	}
+	renewed := maps.Clone(in.settings)
+	maps.DeleteFunc(renewed, func(name string, _ reference.Secret) bool {
+		return name != serverconfig.ClientsCertFile && name != serverconfig.ClientsKeyFile
+	})
+	all := secretsOf(files)
+	maps.Copy(all, renewed)
+	return r.renewSettings(ctx, all)
+}
+
+// renewLicense replaces the licence. A failed reload restores the old one, so that the next run repeats both.
+func (r *renewer) renewLicense(ctx context.Context, license reference.Secret) error {
+	path := filepath.Join(r.root, render.LicensePath(r.product))
+	old, err := text.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && bytes.Equal(old, license.Reveal()) {
+		return nil // a node without a licence gets one at the next boot, with the setting
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.group.file(path, license.Reveal()); err != nil {
+		return err
+	}
+	if err := r.reload(ctx); err != nil {
+		return errors.Join(fmt.Errorf("cannot reload %s with the new licence: %w", r.product.Name, err), r.group.file(path, old))
+	}
+	return nil
 }

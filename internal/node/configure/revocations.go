@@ -2,6 +2,7 @@ package configure
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -14,39 +15,48 @@ import (
 // away, so it needs no protection against planting.
 const heldRevocationsFile = "revoked"
 
-func (o Options) heldRevocations() []string {
+// revocations maintains [heldRevocationsFile].
+type revocations struct {
+	root  string
+	log   *slog.Logger
+	image node.Image
+}
+
+func newRevocations(o Options) revocations { return revocations{o.Root, o.Log, o.image()} }
+
+func (r revocations) held() []string {
 	var serials []string
-	for _, content := range o.readOperator(heldRevocationsFile) {
+	for _, content := range readOperator(r.root, heldRevocationsFile) {
 		serials = withSerials(serials, strings.Fields(string(content)))
 	}
 	return serials
 }
 
-// holdRevocations keeps the revocations of a node.hcl in force, whatever becomes of that file.
-func (o Options) holdRevocations(ctx context.Context, document []byte) {
-	o.setHeldRevocations(ctx, withSerials(o.heldRevocations(), o.revokedIn(document)))
+// hold keeps the revocations of a node.hcl in force, whatever becomes of that file.
+func (r revocations) hold(ctx context.Context, document []byte) {
+	r.set(ctx, withSerials(r.held(), revokedIn(r.image, document)))
 }
 
-// releaseRevocations leaves the revocations of a node.hcl that is not on trial to that file. Removing one from the file
+// release leaves the revocations of a node.hcl that is not on trial to that file. Removing one from the file
 // then ends it.
-func (o Options) releaseRevocations(ctx context.Context, document []byte) {
-	listed := o.revokedIn(document)
+func (r revocations) release(ctx context.Context, document []byte) {
+	listed := revokedIn(r.image, document)
 	isListed := func(serial string) bool { return slices.Contains(listed, serial) }
-	o.setHeldRevocations(ctx, slices.DeleteFunc(o.heldRevocations(), isListed))
+	r.set(ctx, slices.DeleteFunc(r.held(), isListed))
 }
 
-func (o Options) setHeldRevocations(ctx context.Context, serials []string) {
-	if slices.Equal(serials, o.heldRevocations()) {
+func (r revocations) set(ctx context.Context, serials []string) {
+	if slices.Equal(serials, r.held()) {
 		return
 	}
-	if err := o.writeOperator(ctx, heldRevocationsFile, []byte(strings.Join(serials, "\n"))); err != nil {
-		o.Log.ErrorContext(ctx, "operator: cannot record the revocations", "error", err)
+	if err := writeOperator(ctx, r.log, r.root, heldRevocationsFile, []byte(strings.Join(serials, "\n"))); err != nil {
+		r.log.ErrorContext(ctx, "operator: cannot record the revocations", "error", err)
 	}
 }
 
 // revokedIn returns the revocations of a node.hcl, which may have mistakes outside its operator block.
-func (o Options) revokedIn(document []byte) []string {
-	block, _ := node.ParseOperator(document, o.image())
+func revokedIn(image node.Image, document []byte) []string {
+	block, _ := node.ParseOperator(document, image)
 	if block == nil {
 		return nil
 	}
@@ -54,9 +64,9 @@ func (o Options) revokedIn(document []byte) []string {
 }
 
 // hidesRevocations reports whether a mistake in a node.hcl keeps the node from reading its revocations.
-func (o Options) hidesRevocations(document source.Document) bool {
-	block, _ := node.ParseOperator(document.Content, o.image())
-	_, invalid := o.parse(document)
+func hidesRevocations(image node.Image, document source.Document) bool {
+	block, _ := node.ParseOperator(document.Content, image)
+	_, invalid := parse(image, document)
 	return block == nil && invalid != nil
 }
 

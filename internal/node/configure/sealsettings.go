@@ -14,10 +14,10 @@ import (
 )
 
 // writeSealSettings lets the agent name the seal's key, and lets a reload find out whether it may repair the seal.
-func (o Options) writeSealSettings(config *node.Config, in inputs) error {
+func writeSealSettings(root string, config *node.Config, in inputs) error {
 	seal := config.Seal
 	if seal.Type == "" || seal.Type == "shamir" {
-		return sealhealth.Settings{}.Write(o.Root)
+		return sealhealth.Settings{}.Write(root)
 	}
 	sum := sha256.New()
 	if err := json.NewEncoder(sum).Encode([]any{seal, config.Proxy}); err != nil {
@@ -26,7 +26,7 @@ func (o Options) writeSealSettings(config *node.Config, in inputs) error {
 	for _, name := range slices.Sorted(maps.Keys(in.seal)) {
 		fmt.Fprintf(sum, "%s %q\n", name, in.seal[name].Reveal())
 	}
-	return sealhealth.Settings{Type: seal.Type, Key: keyOf(seal.Options), Digest: fmt.Sprintf("%x", sum.Sum(nil))}.Write(o.Root)
+	return sealhealth.Settings{Type: seal.Type, Key: keyOf(seal.Options), Digest: fmt.Sprintf("%x", sum.Sum(nil))}.Write(root)
 }
 
 // keyOf names the key of any type of seal, and its place.

@@ -5,8 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
@@ -60,41 +58,4 @@ func readSetting(ctx context.Context, reader reference.Reader, v *settings.Value
 		content, err = text.UTF8(content)
 	}
 	return reference.NewSecret(content), err
-}
-
-// writeSettings writes the files of the server block.
-func (o Options) writeSettings(group owner, files map[string]reference.Secret) error {
-	directory := o.path(render.SettingsDirectory(o.Server))
-	if len(files) == 0 && len(namesIn(directory)) == 0 {
-		return nil
-	}
-	return group.fileset(directory, 0o750, 0o640, sealFiles(files))
-}
-
-// renewSettings replaces the files of the server block, unless node.hcl now refers to others. At a reload the server
-// reads those for Consul again; it reads the CA of a listener's clients only when it starts. A failed reload restores
-// the old files, so that the next run repeats both.
-func (o Options) renewSettings(ctx context.Context, group owner, secrets map[string]reference.Secret, reload func(context.Context) error) error {
-	directory, files := o.path(render.SettingsDirectory(o.Server)), sealFiles(secrets)
-	names := namesIn(directory)
-	if len(files) == 0 || sameFiles(directory, files) || !slices.Equal(names, slices.Sorted(maps.Keys(files))) {
-		return nil
-	}
-	old := map[string][]byte{}
-	for _, name := range names {
-		content, err := text.ReadFile(directory + "/" + name)
-		if err != nil {
-			return err
-		}
-		old[name] = content
-	}
-	if err := group.fileset(directory, 0o750, 0o640, files); err != nil {
-		return err
-	}
-	if err := reload(ctx); err != nil {
-		err = fmt.Errorf("cannot reload %s with the new files of the server block: %w", o.Server.Name, err)
-		return errors.Join(err, group.fileset(directory, 0o750, 0o640, old))
-	}
-	o.Log.InfoContext(ctx, "the files of the server block or of client_listener were renewed; a new tls_client_ca_file takes effect when the server restarts")
-	return nil
 }

@@ -31,12 +31,12 @@ func TestOldKeyringIsRewrittenWhole(t *testing.T) {
 		Pairs any `json:"pairs"`
 		Next  any `json:"next"`
 	}]{Schema: "strongroom.keyring/v1"}
-	o := Options{Root: t.TempDir()}
-	surface.Stored(t, sample, format, surface.InFile(o.Root+keystore.Directory+"/tls", func() error {
-		ring, err := o.readKeyring(t.Context())
+	store := keyringStore{root: t.TempDir()}
+	surface.Stored(t, sample, format, surface.InFile(store.root+keystore.Directory+"/tls", func() error {
+		ring, err := store.read(t.Context())
 		if err != nil {
 			return err
 		}
-		return o.writeKeyring(ring)
+		return store.write(ring)
 	}))
 }

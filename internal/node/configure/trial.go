@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
+	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -205,7 +206,7 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 	if k != nil {
 		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
 	}
-	o.releaseRevocations(ctx, found.Content)
+	newRevocations(o).release(ctx, found.Content)
 	return found, credentialsErr
 }
 
@@ -218,7 +219,7 @@ func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (so
 	switch {
 	case t.Sent != nil:
 		tried = source.Document{Source: "the node.hcl that was sent", Content: t.Sent}
-		if _, apiIsOn := o.lastOperator(); apiIsOn { // Otherwise no admin can have sent it.
+		if _, apiIsOn := lastOperator(o.Root); apiIsOn { // Otherwise no admin can have sent it.
 			t.Tags = o.tags(t.keptSent())
 		}
 		if node.Digest(t.Sent) != t.Source {
@@ -232,16 +233,18 @@ func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (so
 	default:
 		t.FromSource = true
 	}
-	o.holdRevocations(ctx, tried.Content)
-	o.releaseRevocations(ctx, t.Previous)
-	if o.hidesRevocations(tried) {
+	newRevocations(o).hold(ctx, tried.Content)
+	newRevocations(o).release(ctx, t.Previous)
+	if hidesRevocations(o.image(), tried) {
 		t.Noted.IfFailed = append(t.Noted.IfFailed,
 			"the new file's operator block cannot be read, so revocations that it adds are not in force")
 	}
 
 	// This comes before the previous file is kept, because the next boot is to use a source that has another network.
-	if err := o.keepsNetwork(tried); err != nil {
-		return tried, err
+	if config, invalid := parse(o.image(), tried); invalid == nil { // A later step reports what is wrong.
+		if err := newNetwork(o).checkUnchanged(config.Network); err != nil {
+			return tried, err
+		}
 	}
 	if err := o.keepPrevious(e, k); err != nil {
 		return tried, err
@@ -282,8 +285,8 @@ func (o Options) writeFingerprint() error {
 		return atomicfile.WriteFile(o.path(fingerprintPath), []byte(o.trial.Fingerprint), 0o600)
 	}
 	files := []string{o.path(o.Server.Config)}
-	for _, name := range namesIn(o.path(sealDirectory(o.Server))) {
-		files = append(files, filepath.Join(o.path(sealDirectory(o.Server)), name))
+	for _, name := range namesIn(o.path(render.SealDirectory(o.Server))) {
+		files = append(files, filepath.Join(o.path(render.SealDirectory(o.Server)), name))
 	}
 	sum := sha256.New()
 	for _, file := range files {

@@ -21,14 +21,14 @@ const ifIntended = "; if the change is intended, an admin can use imagebuild nod
 
 // checkTried refuses a node.hcl that is known to be worse than the previous one, before any of it takes effect.
 func (o Options) checkTried(tried source.Document) error {
-	config, invalid := o.parse(tried)
+	config, invalid := parse(o.image(), tried)
 	if invalid != nil {
 		return nil // Run reports what is wrong.
 	}
 	terms := o.trial.Terms
-	cluster := o.recordedCluster()
+	cluster := recordedCluster(o.Root)
 	var peers node.Networks
-	if previous, invalid := o.parse(source.Document{Content: o.trial.Previous}); invalid == nil {
+	if previous, invalid := parse(o.image(), source.Document{Content: o.trial.Previous}); invalid == nil {
 		cluster = previous.Cluster.Name
 		peers = previous.Firewall.ClusterPeers
 	}
@@ -43,7 +43,7 @@ func (o Options) checkTried(tried source.Document) error {
 				"add its network, or remove the member from the cluster first"+ifIntended)
 		}
 	}
-	api, _ := o.lastOperator() // It also runs on a node that is not configured.
+	api, _ := lastOperator(o.Root) // It also runs on a node that is not configured.
 	if admits(api.Block.Clients, terms.Client) && !admits(operatorClients(config), terms.Client) {
 		return hints.With(fmt.Errorf("the operator's API would shut out this client at %s", terms.Client),
 			"add that address to operator.clients"+ifIntended)
@@ -80,16 +80,16 @@ func operatorClients(config *node.Config) node.Networks {
 	return config.Operator.Clients
 }
 
-// checkTriedOperatorCA refuses CA certificates with which the client of a reload could not connect again.
-func (o Options) checkTriedOperatorCA(ca []byte) error {
-	if o.trial == nil || len(o.trial.Terms.Issuers) == 0 {
+// checkClientsIssuer refuses CA certificates with which the client of a reload could not connect again.
+func checkClientsIssuer(ca []byte, issuers []string) error {
+	if len(issuers) == 0 {
 		return nil
 	}
 	cas, err := certificates.Parse(ca)
 	if err != nil {
 		return err
 	}
-	issuedClient := func(c *x509.Certificate) bool { return slices.Contains(o.trial.Terms.Issuers, nodekey.Fingerprint(c)) }
+	issuedClient := func(c *x509.Certificate) bool { return slices.Contains(issuers, nodekey.Fingerprint(c)) }
 	if !slices.ContainsFunc(cas, issuedClient) {
 		return hints.With(errors.New("it no longer contains the CA of this client's certificate"),
 			"add the new CA beside the old one, and then remove the old one with a certificate of the new one"+ifIntended)
@@ -105,12 +105,12 @@ func (o Options) checkTriedTLS(config *node.Config, m reference.Material, apiAdd
 	}
 	old := o.previous.material()
 	sameCertificate := bytes.Equal(m.Cert, old.Cert)
-	wasInvalid := o.checkRenewed(old, apiAddr) != nil
-	if err := o.checkRenewed(m, apiAddr); err != nil && !(sameCertificate && wasInvalid) {
+	wasInvalid := checkRenewed(o.Now(), old, apiAddr) != nil
+	if err := checkRenewed(o.Now(), m, apiAddr); err != nil && !(sameCertificate && wasInvalid) {
 		return err
 	}
-	loggedIn := config.Auth != nil && o.checkClient(old.Cert, old.CA) == nil
-	if err := o.checkClient(m.Cert, m.CA); err != nil && loggedIn && !sameCertificate {
+	loggedIn := config.Auth != nil && checkClient(o.Now(), old.Cert, old.CA) == nil
+	if err := checkClient(o.Now(), m.Cert, m.CA); err != nil && loggedIn && !sameCertificate {
 		return fmt.Errorf("the agent could no longer log in: %w", err)
 	}
 	if m.ClientCert == nil || bytes.Equal(m.ClientCert, old.ClientCert) {

@@ -13,12 +13,12 @@ import (
 // writeUnconfigured tells the agent of a node without an identity where to push its failure. in contains what the run could read.
 // The run has its own error, so a failure here is only logged.
 func (o Options) writeUnconfigured(ctx context.Context, config *node.Config, in inputs) {
-	if o.exists(node.IdentityPath) {
+	if exists(o.Root, node.IdentityPath) {
 		return
 	}
 	id := node.Identity{ClusterName: config.ClusterName, Seal: config.Identity.Seal, Telemetry: config.Telemetry}
 	id.Telemetry.BasicAuth = nil
-	id.NodeID, _ = o.state().read() // A new node has none.
+	id.NodeID, _ = readNodeID(o.Root) // A new node has none.
 	// The template may be what has failed.
 	id.ClusterAddr, _ = o.resolve("cluster_addr", config.ClusterAddr, node.CheckClusterURL(o.Baked.ClusterPort))
 	// An otlp_ca that cannot be read is not replaced by the cluster's CA.
@@ -29,7 +29,7 @@ func (o Options) writeUnconfigured(ctx context.Context, config *node.Config, in 
 		id.Telemetry.OTLPCA = in.telemetry.OTLPCA
 	}
 	if id.Telemetry.OTLPCA == "" {
-		id.Telemetry.OTLPCA = string(o.localCertificates(ctx, from))
+		id.Telemetry.OTLPCA = string(localCertificates(ctx, o.reader(), from))
 	}
 
 	path := o.path(node.UnconfiguredPath)

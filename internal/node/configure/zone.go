@@ -2,6 +2,7 @@ package configure
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,8 +45,8 @@ func (o Options) setZone(ctx context.Context, config *node.Config, zone func() s
 }
 
 // cloudZone uses the stored zone while the metadata service is away, so that a member neither stops nor changes its zone.
-func (o Options) cloudZone(ctx context.Context, read func(context.Context) (string, error)) string {
-	path := o.path(zonePath)
+func cloudZone(ctx context.Context, log *slog.Logger, root string, read func(context.Context) (string, error)) string {
+	path := filepath.Join(root, zonePath)
 	content, _ := text.ReadFile(path) // missing on the first boot
 	stored := strings.TrimSpace(string(content))
 	if !cloud.IsZone(stored) {
@@ -53,7 +54,7 @@ func (o Options) cloudZone(ctx context.Context, read func(context.Context) (stri
 	}
 	zone, err := read(ctx)
 	if err != nil {
-		o.Log.WarnContext(ctx, "the node keeps the zone of its last boot", "zone", stored, "error", err)
+		log.WarnContext(ctx, "the node keeps the zone of its last boot", "zone", stored, "error", err)
 		return stored
 	}
 	if zone != stored {
@@ -61,7 +62,7 @@ func (o Options) cloudZone(ctx context.Context, read func(context.Context) (stri
 			err = atomicfile.WriteFile(path, []byte(zone+"\n"), 0o644)
 		}
 		if err != nil {
-			o.Log.WarnContext(ctx, "cannot store the zone", "error", err)
+			log.WarnContext(ctx, "cannot store the zone", "error", err)
 		}
 	}
 	return zone
