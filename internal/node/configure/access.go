@@ -9,8 +9,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // chooseMembersCA decides which CA the members' listener trusts if the API requires client certificates: the one of the
@@ -18,25 +16,27 @@ import (
 //
 // A new node without such a certificate is refused, so this has to run before the node gets its id. A member only logs
 // the error, because a renewal can take clientAuth away from all nodes at once.
-func (o Options) chooseMembersCA(ctx context.Context, config *node.Config, m reference.Material) error {
-	api := config.Server.Listeners(o.Baked.APIPort)[0]
-	if !api.RequiresClientCert || isClientOf(o.Now(), m.Cert, m.CA) || isClientOf(o.Now(), m.ClientCert, m.CA) {
+func (r *run) chooseMembersCA(ctx context.Context) error {
+	m := r.in.material
+	api := r.config.Server.Listeners(r.opts.Baked.APIPort)[0]
+	if !api.RequiresClientCert || isClientOf(r.opts.Now(), m.Cert, m.CA) || isClientOf(r.opts.Now(), m.ClientCert, m.CA) {
 		return nil
 	}
-	clients, err := o.reader().WithCAs(m.CA).Certificates(ctx, api.ClientCA)
+	clients, err := r.opts.reader().WithCAs(m.CA).Certificates(ctx, api.ClientCA)
 	if err != nil {
 		return fmt.Errorf("server: tls_client_ca_file: %w", err)
 	}
-	if config.Access.ByClientCA = isClientOf(o.Now(), m.ClientCert, clients); config.Access.ByClientCA || !config.Join.Enabled() {
+	r.config.Access.ByClientCA = isClientOf(r.opts.Now(), m.ClientCert, clients)
+	if r.config.Access.ByClientCA || !r.config.Join.Enabled() {
 		return nil
 	}
 	err = hints.With(errors.New("the API requires client certificates, but the members have none to join each other with"),
 		"issue the node's certificate with the usage clientAuth, or set tls.client_cert and tls.client_key in node.hcl "+
 			"to a client certificate of the cluster's CA or of tls_client_ca_file")
-	if isNewNode(o.Root) {
+	if isNewNode(r.opts.Root) {
 		return err
 	}
-	o.Log.ErrorContext(ctx, "no node can join this cluster", "error", err)
+	r.opts.Log.ErrorContext(ctx, "no node can join this cluster", "error", err)
 	return nil
 }
 

@@ -59,7 +59,10 @@ func TestZoneOfTheCloudIsTheDefaultOnlyForEnterpriseWithAServerBlock(t *testing.
 			}
 			return c.reported, nil
 		}
-		o.setZone(t.Context(), config, func() string { return cloudZone(t.Context(), o.Log, o.Root, read) })
+		r := &run{opts: o, config: config, zone: func() string { return cloudZone(t.Context(), o.Log, o.Root, read) }}
+		if err := r.setZone(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		_, after, _ := strings.Cut(string(render.ServerConfig(o.Server, *config, o.Baked)), "autopilot_redundancy_zone")
 		_, after, _ = strings.Cut(after, `"`)
 		if rendered, _, _ := strings.Cut(after, `"`); config.Zone != c.want || rendered != c.want {
@@ -77,7 +80,7 @@ func TestNewNodeNeedsAClientCertificateIfTheAPIRequiresOne(t *testing.T) {
 	}
 	today := certtest.Today()
 	cluster, clients, other := certtest.NewCA(t, today), certtest.NewCA(t, today), certtest.NewCA(t, today)
-	write(o.path("/etc/clients.pem"), clients.PEM)
+	write(filepath.Join(o.Root, "/etc/clients.pem"), clients.PEM)
 	client := func(ca *certtest.CA) []byte { cert, _ := ca.Issue(today, "node.example"); return cert }
 	serverOnly, _ := cluster.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, today, "node.example")
 	choose := func(own, second []byte) (byClientCA bool, err error) {
@@ -88,7 +91,9 @@ server {
     tls_client_ca_file                 = "file:/etc/clients.pem"
   }
 }`)
-		err = o.chooseMembersCA(t.Context(), config, reference.Material{Cert: own, ClientCert: second, CA: cluster.PEM})
+		r := &run{opts: o, config: config}
+		r.in.material = reference.Material{Cert: own, ClientCert: second, CA: cluster.PEM}
+		err = r.chooseMembersCA(t.Context())
 		return config.Access.ByClientCA, err
 	}
 	for _, c := range []struct {
@@ -106,7 +111,7 @@ server {
 			t.Errorf("%s: %t, %v", c.name, got, err)
 		}
 	}
-	write(o.path(NodeIDPath), []byte("i-0123456789abcdef0-7f3a91c2\n"))
+	write(filepath.Join(o.Root, NodeIDPath), []byte("i-0123456789abcdef0-7f3a91c2\n"))
 	if _, err := choose(serverOnly, nil); err != nil {
 		t.Errorf("a member is stopped: %v", err)
 	}

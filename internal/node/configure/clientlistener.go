@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"reflect"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -16,8 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/render"
-	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 // orderedSecret is the name in the node's store of the last key and chain from ACME, in PEM. With it, clients can
@@ -26,22 +24,29 @@ const orderedSecret = "client-listener.pem"
 
 // clientListener finds the certificate of the block client_listener, for one run.
 type clientListener struct {
-	Options
+	root      string
+	log       *slog.Logger
+	now       func() time.Time
+	mode      mode
+	issue     IssueFunc
+	directory string // of the server block's files
+
 	block  *node.ClientListener
 	reader reference.Reader
 	ca     []byte
 }
 
-// readClientListener adds the listener's files to those of the server block. It cannot fail, because a problem with this
+// read adds the listener's files to those of the server block. It cannot fail, because a problem with this
 // certificate reaches all nodes at once. Without any other certificate, the listener gets the node's own.
-func (o Options) readClientListener(ctx context.Context, reader reference.Reader, block *node.ClientListener, in *inputs) {
-	if isOrdered := block != nil && block.ACME != nil; !isOrdered && !exists(o.Root, trialPath) {
-		_ = keystore.Store{Root: o.Root}.Remove(orderedSecret) // The next run tries again.
+func (l *clientListener) read(ctx context.Context, reader reference.Reader, block *node.ClientListener, in *inputs) {
+	if isOrdered := block != nil && block.ACME != nil; !isOrdered && !exists(l.root, trialPath) {
+		_ = keystore.Store{Root: l.root}.Remove(orderedSecret) // The next run tries again.
 	}
 	if block == nil {
 		return
 	}
-	l := clientListener{Options: o, block: block, reader: reader}
+	l.block = block
+	l.reader = reader
 	m, problem := l.find(ctx)
 	if m.Cert == nil {
 		m = in.material
@@ -69,25 +74,25 @@ func (l *clientListener) find(ctx context.Context) (reference.Material, error) {
 		return l.best(l.inUse()), err
 	}
 	offered := l.materialOf(cert, key)
-	return l.best(offered, l.inUse()), l.block.Check(offered, l.Now())
+	return l.best(offered, l.inUse()), l.block.Check(offered, l.now())
 }
 
 // order asks the authority only if it must. A boot or a reload leaves a certificate that is merely due to the next renewal.
 func (l *clientListener) order(ctx context.Context) (reference.Material, error) {
-	store := keystore.Store{Root: l.Root}
+	store := keystore.Store{Root: l.root}
 	content, err := store.Read(orderedSecret)
 	if errors.Is(err, keystore.ErrLocked) {
 		return l.best(l.inUse()), err
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		l.Log.WarnContext(ctx, "client_listener: the stored certificate is unusable", "error", err)
+		l.log.WarnContext(ctx, "client_listener: the stored certificate is unusable", "error", err)
 	}
 	known := l.best(l.splitStored(content), l.inUse())
-	isValid := l.block.Check(known, l.Now()) == nil
-	if isValid && (!l.renewing || !l.isDue(known)) {
+	isValid := l.block.Check(known, l.now()) == nil
+	if isValid && (l.mode != renewing || !l.isDue(known)) {
 		return known, nil
 	}
-	cert, key, err := l.Issue(ctx, node.Issuer{ACME: l.block.ACME}, l.reader, l.block.Names)
+	cert, key, err := l.issue(ctx, node.Issuer{ACME: l.block.ACME}, l.reader, l.block.Names)
 	if err != nil {
 		return known, err
 	}
@@ -100,7 +105,7 @@ func (l *clientListener) order(ctx context.Context) (reference.Material, error) 
 
 // best returns the first valid candidate, or else the first one of which only the dates are wrong.
 func (l *clientListener) best(candidates ...reference.Material) reference.Material {
-	for _, at := range []time.Time{l.Now(), {}} {
+	for _, at := range []time.Time{l.now(), {}} {
 		for _, m := range candidates {
 			if l.block.Check(m, at) == nil {
 				return m
@@ -112,7 +117,7 @@ func (l *clientListener) best(candidates ...reference.Material) reference.Materi
 
 func (l *clientListener) isDue(m reference.Material) bool {
 	chain, err := certificates.Parse(m.Cert)
-	return err != nil || !l.Now().Before(renewalTime(chain[0]))
+	return err != nil || !l.now().Before(renewalTime(chain[0]))
 }
 
 func (l *clientListener) materialOf(cert []byte, key reference.Secret) reference.Material {
@@ -129,27 +134,10 @@ func (l *clientListener) splitStored(content []byte) reference.Material {
 
 // inUse is empty on the first run of a boot.
 func (l *clientListener) inUse() reference.Material {
-	directory := l.path(render.SettingsDirectory(l.Server))
-	cert, certErr := text.ReadFile(directory + "/" + serverconfig.ClientsCertFile)
-	key, keyErr := text.ReadFile(directory + "/" + serverconfig.ClientsKeyFile)
+	cert, certErr := text.ReadFile(l.directory + "/" + serverconfig.ClientsCertFile)
+	key, keyErr := text.ReadFile(l.directory + "/" + serverconfig.ClientsKeyFile)
 	if certErr != nil || keyErr != nil {
 		return reference.Material{}
 	}
 	return l.materialOf(cert, reference.NewSecret(key))
-}
-
-// checkTriedClientListener refuses a reload that changes the block or its credentials, and does not get the certificate.
-// Any other reload only gets a warning, because it may be about something else.
-func (o Options) checkTriedClientListener(block *node.ClientListener, problem error) error {
-	if problem == nil || !o.trying() || o.previous == nil {
-		return nil
-	}
-	before, invalid := parse(o.image(), source.Document{Content: o.trial.Previous})
-	hasNewBlock := invalid != nil || !reflect.DeepEqual(before.ClientListener, block)
-	isNew := func(name string) bool { return slices.Contains(o.trial.Differing, name) }
-	if hasNewBlock || slices.ContainsFunc(block.Credentials(), isNew) {
-		return problem
-	}
-	o.trial.Noted.IfAccepted = append(o.trial.Noted.IfAccepted, reasonOf(problem))
-	return writeJSON(o.Root, trialPath, o.trial)
 }

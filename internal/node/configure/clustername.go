@@ -7,7 +7,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // clusterPath contains the node id and the name of the cluster for which the node was last configured. The node needs
@@ -24,12 +23,14 @@ func recordedCluster(root string) string {
 	return name
 }
 
-func (o Options) recordCluster(ctx context.Context, id node.Identity) {
-	if recordedCluster(o.Root) == id.ClusterName {
-		return
+func (r *run) recordCluster(ctx context.Context) error {
+	id := r.config.Identity
+	if recordedCluster(r.opts.Root) == id.ClusterName {
+		return nil
 	}
 	record := id.NodeID + " " + id.ClusterName + "\n"
-	if err := atomicfile.WriteFile(o.path(clusterPath), []byte(record), 0o644, atomicfile.Durable); err != nil {
-		o.Log.WarnContext(ctx, "cannot record the cluster's name", "error", err) // A full disk must not keep the node down.
+	if err := atomicfile.WriteFile(filepath.Join(r.opts.Root, clusterPath), []byte(record), 0o644, atomicfile.Durable); err != nil {
+		r.opts.Log.WarnContext(ctx, "cannot record the cluster's name", "error", err) // A full disk must not keep the node down.
 	}
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -49,11 +51,21 @@ func (s selection) lost() []string {
 	})
 }
 
-// chooseCredentials publishes the changed credentials. It returns an examiner that knows the changed operators' CA.
-func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, error) {
-	s := o.selectStored(ctx, e)
-	if o.trying() {
-		if err := errors.Join(o.settleStored(e), o.tryCredentials(e, &s)); err != nil {
+// credentialChooser decides which of the credentials that reloads have changed are in use, and publishes those.
+type credentialChooser struct {
+	root   string
+	log    *slog.Logger
+	mode   mode
+	trial  *Trial
+	source sourceCredentials
+	reader reference.Reader // sees what has been published
+}
+
+// choose publishes the changed credentials. It returns an examiner that knows the changed operators' CA.
+func (cc credentialChooser) choose(ctx context.Context, e examiner) (examiner, error) {
+	s := cc.selectStored(ctx, e)
+	if cc.mode == trying {
+		if err := errors.Join(cc.settleStored(e), cc.try(e, &s)); err != nil {
 			return e, err
 		}
 	}
@@ -63,10 +75,10 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 		c, isChanged := s.ByName[name]
 		switch doubt := s.doubtAbout(name); {
 		case doubt != nil:
-			o.Log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", reasonOf(doubt))
+			cc.log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", reasonOf(doubt))
 			state.Ignored = append(state.Ignored, name)
-			o.warnOfDoubt(name, doubt)
-			if o.waitsFor(doubt) {
+			cc.warnOfDoubt(name, doubt)
+			if cc.waitsFor(doubt) {
 				values[name] = nil
 			}
 		case isChanged && len(c.Value) == 0:
@@ -77,8 +89,8 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 			values[name] = c.Value
 		}
 	}
-	if o.trying() {
-		if err := o.noteDifferences(values); err != nil {
+	if cc.mode == trying {
+		if err := cc.noteDifferences(values); err != nil {
 			return e, err
 		}
 	}
@@ -87,31 +99,31 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 	if doubt := s.doubts[node.CredentialOperatorCA]; doubt != nil && !errors.Is(doubt, keystore.ErrLocked) {
 		delete(values, node.CredentialOperatorCA)
 	}
-	return e.following(s.Operators), o.publish(values, state)
+	return e.following(s.Operators), cc.publish(values, state)
 }
 
 // waitsFor reports whether a doubt keeps the server down, instead of letting it use the source's value. That is so if
 // the doubt may pass, or if the previous image may not have it.
-func (o Options) waitsFor(doubt error) bool {
+func (cc credentialChooser) waitsFor(doubt error) bool {
 	mayPass := errors.Is(doubt, keystore.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || errors.Is(doubt, stored.ErrNewer)
-	return mayPass || imageIsOnTrial(o.Root)
+	return mayPass || imageIsOnTrial(cc.root)
 }
 
 // selectStored verifies the stored changes, and leaves out those that the source has superseded. Outside a trial it
 // also brings the store up to date.
-func (o Options) selectStored(ctx context.Context, e examiner) selection {
-	record, unreadable := readChanges(o.Root)
-	s := selection{changes: record.with(o.digestOfNextBoot(e)), doubts: map[string]error{}}
+func (cc credentialChooser) selectStored(ctx context.Context, e examiner) selection {
+	record, unreadable := readChanges(cc.root)
+	s := selection{changes: record.with(cc.digestOfNextBoot(e)), doubts: map[string]error{}}
 	if len(record.Current.ByName) == 0 && record.NextWith == "" {
-		for _, name := range listedChanges(o.Root) {
+		for _, name := range listedChanges(cc.root) {
 			s.doubts[name] = cmp.Or(unreadable, errors.New("the node's store has lost it"))
 		}
 		return s
 	}
 	e = e.following(s.Operators)
 	for name, c := range s.ByName {
-		if o.isSuperseded(name, c) {
-			o.Log.InfoContext(ctx, "the source has a new value, which replaces the changed credential", "name", name)
+		if cc.source.isSuperseded(name, c) {
+			cc.log.InfoContext(ctx, "the source has a new value, which replaces the changed credential", "name", name)
 			delete(s.ByName, name)
 			continue
 		}
@@ -119,60 +131,60 @@ func (o Options) selectStored(ctx context.Context, e examiner) selection {
 			s.doubts[name] = err
 			continue
 		}
-		if tags := o.tagsOfChange(name, c); tags != nil && e.found.Source != node.ConfigPath {
+		if tags := cc.source.tagsOfChange(name, c); tags != nil && e.found.Source != node.ConfigPath {
 			c.Tags = tags
 			s.ByName[name] = c
 		}
 	}
-	if !o.trying() && !reflect.DeepEqual(record, storedChanges{Current: s.changes}) {
-		if err := s.save(o.Root); err != nil { // A full disk must not keep the node down.
-			o.Log.WarnContext(ctx, "cannot update the record of changed credentials", "error", err)
+	if cc.mode == booting && !reflect.DeepEqual(record, storedChanges{Current: s.changes}) {
+		if err := s.save(cc.root); err != nil { // A full disk must not keep the node down.
+			cc.log.WarnContext(ctx, "cannot update the record of changed credentials", "error", err)
 		}
 	}
 	return s
 }
 
 // digestOfNextBoot names the node.hcl that the last reload has left in force.
-func (o Options) digestOfNextBoot(e examiner) string {
+func (cc credentialChooser) digestOfNextBoot(e examiner) string {
 	found := node.Digest(e.found.Content)
-	if k, _ := readKept(o.Root); k != nil && k.Instead == found {
+	if k, _ := readKept(cc.root); k != nil && k.Instead == found {
 		return node.Digest(k.Content)
 	}
 	return found
 }
 
-func (o Options) publish(values credential.Values, state credential.State) error {
-	if err := credential.Publish(o.Root, values); err != nil {
+func (cc credentialChooser) publish(values credential.Values, state credential.State) error {
+	if err := credential.Publish(cc.root, values); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(o.path(credential.StatePath)), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(cc.root, credential.StatePath)), 0o755); err != nil {
 		return err
 	}
-	if err := writeJSON(o.Root, credential.StatePath, state); err != nil {
+	if err := writeJSON(cc.root, credential.StatePath, state); err != nil {
 		return err
 	}
-	return writeMeasurements(o.Root, o.reader())
+	return writeMeasurements(cc.root, cc.reader)
 }
 
-// checkCredentials returns an error if the node lacks a credential that it should have.
-func (o Options) checkCredentials(config *node.Config) error {
-	state := credential.ReadState(o.Root)
+// check returns an error if the node lacks a credential that it should have.
+func (cc credentialChooser) check(config *node.Config) error {
+	state := credential.ReadState(cc.root)
 	for _, name := range state.Removed {
 		if refersTo(config, name) {
 			return hints.With(fmt.Errorf("node.hcl needs the credential %s, which an admin has removed", name),
 				"send a node.hcl without it, or send a value")
 		}
 	}
-	values, err := credential.Published(o.Root)
+	values, err := credential.Published(cc.root)
 	if err != nil {
 		return err
 	}
-	withheld := o.sources().SeedSecrets().Withheld
+	withheld := cc.source.sources.SeedSecrets().Withheld
 	var missing []string
 	for _, name := range seed.Credentials() {
 		_, isReplaced := values[name]
 		isAwaited := isReplaced && slices.Contains(state.Ignored, name)
-		isLost := !isReplaced && slices.Contains(withheld, name) && o.sourceValue(name) == nil
+		isLost := !isReplaced && slices.Contains(withheld, name) && cc.source.value(name) == nil
 		if isAwaited || isLost {
 			missing = append(missing, name)
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 // The values of a trial are not in [trialPath], which the agent can read. They reach the disk only when it is accepted.
@@ -57,34 +56,34 @@ func (t *Trial) NewCredentials() (all, used []string) {
 }
 
 // settleStored completes the record of an earlier trial, whose credentials would otherwise end with its node.hcl.
-func (o Options) settleStored(e examiner) error {
-	stored, _ := readChanges(o.Root) // selectStored reports a record that cannot be read.
+func (cc credentialChooser) settleStored(e examiner) error {
+	stored, _ := readChanges(cc.root) // selectStored reports a record that cannot be read.
 	if stored.NextWith == "" {
 		return nil
 	}
-	return stored.with(o.digestOfNextBoot(e)).save(o.Root)
+	return stored.with(cc.digestOfNextBoot(e)).save(cc.root)
 }
 
 // warnOfDoubt tells the operator of a reload about a change that is not in use. The reload may be the cause.
-func (o Options) warnOfDoubt(name string, doubt error) {
-	if !o.trying() {
+func (cc credentialChooser) warnOfDoubt(name string, doubt error) {
+	if cc.mode != trying {
 		return
 	}
 	warning := fmt.Sprintf("the next boot would not use the changed %s: %s; send it again", name, reasonOf(doubt))
-	o.trial.Noted.IfAccepted = append(o.trial.Noted.IfAccepted, warning)
-	o.trial.Noted.IfFailed = append(o.trial.Noted.IfFailed, warning)
+	cc.trial.Noted.IfAccepted = append(cc.trial.Noted.IfAccepted, warning)
+	cc.trial.Noted.IfFailed = append(cc.trial.Noted.IfFailed, warning)
 }
 
-// tryCredentials applies the admin's request to s.
-func (o Options) tryCredentials(e examiner, s *selection) error {
-	if !o.trial.Credentials {
+// try applies the admin's request to s.
+func (cc credentialChooser) try(e examiner, s *selection) error {
+	if !cc.trial.Credentials {
 		return nil
 	}
-	request, err := readJSON[credential.Request](o.Root, requestPath)
+	request, err := readJSON[credential.Request](cc.root, requestPath)
 	if request == nil {
 		return errors.Join(errors.New("the credentials that were sent are gone"), err)
 	}
-	if _, err := readChanges(o.Root); errors.Is(err, keystore.ErrLocked) {
+	if _, err := readChanges(cc.root); errors.Is(err, keystore.ErrLocked) {
 		return hints.With(err, "see imagebuild help encryption")
 	}
 	current := s.clone()
@@ -97,16 +96,16 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 	}
 	for _, name := range request.Values.Names() {
 		value := request.Values[name]
-		isSourceValue := len(value) > 0 && bytes.Equal(value, o.sourceValue(name))
+		isSourceValue := len(value) > 0 && bytes.Equal(value, cc.source.value(name))
 		if isSourceValue {
 			continue
 		}
-		if len(value) > 0 && o.wouldExpose(name, current) && !request.AllowUnencrypted {
+		if len(value) > 0 && cc.wouldExpose(name, current) && !request.AllowUnencrypted {
 			return hints.With(fmt.Errorf("this node does not encrypt its data, so %s would be readable on its disk", name),
 				"run imagebuild node reload --allow-unencrypted if you accept that, for example because the platform encrypts the disk")
 		}
-		c := change{Value: value, Instead: o.sourceDigests(name), Voucher: request.Vouchers[name]}
-		c.Tags = o.tagsOfChange(name, c)
+		c := change{Value: value, Instead: cc.source.digests(name), Voucher: request.Vouchers[name]}
+		c.Tags = cc.source.tagsOfChange(name, c)
 		if why := e.following(current.Operators).checkChange(name, c); why != nil {
 			return hints.With(fmt.Errorf("the next boot would not use %s: %s", name, reasonOf(why)),
 				"put the value into the node's source, or send it with a certificate that the source's node.hcl accepts")
@@ -119,29 +118,29 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 			s.Operators = append(s.Operators, c)
 		}
 	}
-	return writeTrialFile(o.Root, outcomePath, storedChanges{Current: current, Next: s.changes})
+	return writeTrialFile(cc.root, outcomePath, storedChanges{Current: current, Next: s.changes})
 }
 
 // wouldExpose reports whether keeping a credential puts a secret on a clear disk that has no earlier value of it.
-func (o Options) wouldExpose(name string, current changes) bool {
-	store := keystore.Store{Root: o.Root}
-	layThere := len(current.ByName[name].Value) > 0 || slices.Contains(o.sources().SeedSecrets().Exposed, name)
+func (cc credentialChooser) wouldExpose(name string, current changes) bool {
+	store := keystore.Store{Root: cc.root}
+	layThere := len(current.ByName[name].Value) > 0 || slices.Contains(cc.source.sources.SeedSecrets().Exposed, name)
 	return credential.IsSecret(name) && !store.Encrypted() && !layThere
 }
 
 // noteDifferences records what was published before the trial, and which credentials differ with these values.
-func (o Options) noteDifferences(values credential.Values) error {
-	before := o.publishedBefore()
+func (cc credentialChooser) noteDifferences(values credential.Values) error {
+	before := cc.publishedBefore()
 	if before == nil {
-		published, err := credential.Published(o.Root)
+		published, err := credential.Published(cc.root)
 		if err != nil {
 			return err
 		}
-		if len(published) == 0 && len(values) == 0 && !o.trial.Credentials {
+		if len(published) == 0 && len(values) == 0 && !cc.trial.Credentials {
 			return nil
 		}
-		before = &publishedBefore{ID: o.trial.PreviousID, Values: published, State: credential.ReadState(o.Root)}
-		if err := writeTrialFile(o.Root, beforePath, before); err != nil {
+		before = &publishedBefore{ID: cc.trial.PreviousID, Values: published, State: credential.ReadState(cc.root)}
+		if err := writeTrialFile(cc.root, beforePath, before); err != nil {
 			return err
 		}
 	}
@@ -149,25 +148,12 @@ func (o Options) noteDifferences(values credential.Values) error {
 		if value, isChanged := v[name]; isChanged {
 			return value
 		}
-		return o.sourceValue(name)
+		return cc.source.value(name)
 	}
-	o.trial.Differing = slices.DeleteFunc(seed.Credentials(), func(name string) bool {
+	cc.trial.Differing = slices.DeleteFunc(seed.Credentials(), func(name string) bool {
 		return bytes.Equal(inEffect(before.Values, name), inEffect(values, name))
 	})
 	return nil
-}
-
-// noteUsed records which of the differing credentials the node.hcl of the trial refers to.
-func (o Options) noteUsed(tried source.Document) {
-	config, invalid := parse(o.image(), tried)
-	if invalid != nil {
-		return // Run reports what is wrong.
-	}
-	isUnused := func(name string) bool { return !refersTo(config, name) }
-	o.trial.Used = slices.DeleteFunc(slices.Clone(o.trial.Differing), isUnused)
-	if l := config.ClientListener; l != nil && l.ACME == nil {
-		o.trial.Checked = l.Credentials()
-	}
 }
 
 // CheckedCredentials returns the credentials of the listener for clients, for which [Run] refuses a wrong value.
@@ -180,20 +166,20 @@ func (t *Trial) CheckedCredentials() []string {
 }
 
 // publishedBefore returns nil if this trial has not published anything.
-func (o Options) publishedBefore() *publishedBefore {
-	before, _ := readJSONUpTo[publishedBefore](o.Root, beforePath, keystore.MaxSize)
-	if before == nil || before.ID != o.trial.PreviousID {
+func (cc credentialChooser) publishedBefore() *publishedBefore {
+	before, _ := readJSONUpTo[publishedBefore](cc.root, beforePath, keystore.MaxSize)
+	if before == nil || before.ID != cc.trial.PreviousID {
 		return nil
 	}
 	return before
 }
 
-func (o Options) restoreCredentials() error {
-	before := o.publishedBefore()
+func (cc credentialChooser) restore() error {
+	before := cc.publishedBefore()
 	if before == nil {
 		return nil
 	}
-	return o.publish(before.Values, before.State)
+	return cc.publish(before.Values, before.State)
 }
 
 // acceptCredentials keeps the credentials of the trial exactly if keepConfig keeps its node.hcl.

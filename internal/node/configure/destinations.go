@@ -19,18 +19,19 @@ func apiZone(config *node.Config, zone func() string) string {
 	return zone()
 }
 
-// writeDestinations leaves the list that the operation probe works from. [Run] calls it before it connects to anything,
+// writeDestinations leaves the list that the operation probe works from. It runs before the node connects to anything,
 // because the list is needed most when a connection fails, and again with the cluster's CA certificates. A failure
 // must not keep the node down, so it is only logged.
-func (o Options) writeDestinations(ctx context.Context, config *node.Config, zone func() string, clusterCA []byte) {
-	list := node.DestinationList{Destinations: config.Destinations(apiZone(config, zone)), ClusterCA: string(clusterCA)}
+func (r *run) writeDestinations(ctx context.Context) error {
+	clusterCA := r.in.material.CA
+	list := node.DestinationList{Destinations: r.config.Destinations(apiZone(r.config, r.zone)), ClusterCA: string(clusterCA)}
 	if clusterCA == nil {
-		list.ClusterCA = string(localCertificates(ctx, o.reader(), config.TLS.CA))
+		list.ClusterCA = string(localCertificates(ctx, r.opts.reader(), r.config.TLS.CA))
 	}
 	for i, d := range list.Destinations {
-		list.Destinations[i].CA = string(localCertificates(ctx, o.reader(), d.CAFrom))
+		list.Destinations[i].CA = string(localCertificates(ctx, r.opts.reader(), d.CAFrom))
 	}
-	path := o.path(node.DestinationsPath)
+	path := filepath.Join(r.opts.Root, node.DestinationsPath)
 	content, err := json.Marshal(list)
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(path), 0o755)
@@ -39,8 +40,9 @@ func (o Options) writeDestinations(ctx context.Context, config *node.Config, zon
 		err = atomicfile.WriteFile(path, content, 0o644)
 	}
 	if err != nil {
-		o.Log.WarnContext(ctx, "cannot record the destinations of node.hcl", "error", err)
+		r.opts.Log.WarnContext(ctx, "cannot record the destinations of node.hcl", "error", err)
 	}
+	return nil
 }
 
 // localCertificates reads a reference if that needs no network. [Run] reports the errors.

@@ -69,7 +69,7 @@ func RefreshExpiry(ctx context.Context, o Options) {
 	l := newLister(o)
 	l.online = true
 	before := l.file(expiry.ConfigurePath)
-	l.last, _ = expiry.Read(o.path(expiry.ConfigurePath)) // Without it, no earlier date is known.
+	l.last, _ = expiry.Read(filepath.Join(o.Root, expiry.ConfigurePath)) // Without it, no earlier date is known.
 	entries := l.list(ctx, document)
 	reloadedMeanwhile := !slices.Equal(before, l.file(expiry.ConfigurePath))
 	if !reloadedMeanwhile {

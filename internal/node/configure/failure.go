@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
@@ -14,7 +15,7 @@ import (
 // Record leaves the error of [Run] for the node's report, or removes the last one if failure is nil. The mistakes in an invalid node.hcl can quote
 // it, so only their place is recorded.
 func Record(o Options, failure error) {
-	path := o.path(check.ConfigureErrorPath)
+	path := filepath.Join(o.Root, check.ConfigureErrorPath)
 	var mistakes node.ConfigErrors
 	if errors.As(failure, &mistakes) && len(mistakes) > 0 {
 		failure = fmt.Errorf("%s:%d: node.hcl is invalid; the console and the journal show the mistakes", mistakes[0].File, mistakes[0].Line)

@@ -1,6 +1,7 @@
 package configure
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
@@ -21,29 +21,39 @@ import (
 // addresses are those of this node, without templates.
 type addresses struct{ api, cluster string }
 
-func (o Options) resolveAddresses(config *node.Config) (addresses, error) {
-	api, apiErr := o.resolve("api_addr", config.APIAddr, node.CheckURL)
-	cluster, clusterErr := o.resolve("cluster_addr", config.ClusterAddr, node.CheckClusterURL(o.Baked.ClusterPort))
-	return addresses{api, cluster}, errors.Join(apiErr, clusterErr)
+func (r *run) resolveAddresses(context.Context) error {
+	api, apiErr := resolve(r.opts.Resolve, "api_addr", r.config.APIAddr, node.CheckURL)
+	cluster, clusterErr := resolve(r.opts.Resolve, "cluster_addr", r.config.ClusterAddr, node.CheckClusterURL(r.opts.Baked.ClusterPort))
+	r.own = addresses{api, cluster}
+	return errors.Join(apiErr, clusterErr)
 }
 
 // identify completes the agent's part of node.hcl with the node's id and with what the templates and references stand
-// for.
-func (o Options) identify(config *node.Config, own addresses, in inputs, machine cloud.MachineID) (node.Identity, error) {
-	id := config.Identity
-	id.APIAddr, id.ClusterAddr, id.CA = own.api, own.cluster, string(in.material.CA)
-	id.Join.Leaders, id.Telemetry, id.Audit = in.leaders, in.telemetry, render.AuditDevices(o.Server, config.Audit)
-	id.DogStatsDRelay = render.DogStatsDRelay(*config, o.Baked)
-	var err error
-	id.NodeID, err = nodeIDFiles{o.Root, o.Random}.nodeID(machine, config.MovedFrom)
-	return id, err
+// for. A new node gets its id here.
+func (r *run) identify(context.Context) error {
+	nodeID, err := nodeIDFiles{r.opts.Root, r.opts.Random}.nodeID(r.machine, r.config.MovedFrom)
+	if err != nil {
+		return err
+	}
+	id := r.config.Identity
+	id.NodeID = nodeID
+	id.ConfigDigest = node.Digest(r.document.Content)
+	id.APIAddr = r.own.api
+	id.ClusterAddr = r.own.cluster
+	id.CA = string(r.in.material.CA)
+	id.Join.Leaders = r.in.leaders
+	id.Telemetry = r.in.telemetry
+	id.Audit = render.AuditDevices(r.opts.Server, r.config.Audit)
+	id.DogStatsDRelay = render.DogStatsDRelay(*r.config, r.opts.Baked)
+	r.config.Identity = id
+	return nil
 }
 
-func (o Options) resolve(key, addr string, check func(string) error) (string, error) {
+func resolve(expand func(string) (string, error), key, addr string, check func(string) error) (string, error) {
 	if !node.Templated(addr) {
 		return addr, nil
 	}
-	resolved, err := o.Resolve(addr)
+	resolved, err := expand(addr)
 	if err != nil {
 		return "", fmt.Errorf("cannot resolve %s: %w", key, err)
 	}
@@ -51,7 +61,7 @@ func (o Options) resolve(key, addr string, check func(string) error) (string, er
 	if err := check(resolved); err != nil {
 		hint := "correct the port in " + key
 		if node.CheckURL(resolved) != nil {
-			hint = o.interfaceHint()
+			hint = interfaceHint(expand)
 		}
 		return "", hints.With(fmt.Errorf("%s: %q resolves to %q on this node: %w", key, addr, resolved, err), hint)
 	}
@@ -59,8 +69,8 @@ func (o Options) resolve(key, addr string, check func(string) error) (string, er
 }
 
 // interfaceHint returns a template that can be written into node.hcl as it stands, because backquotes need no escape.
-func (o Options) interfaceHint() string {
-	found, _ := o.Resolve("{{ GetAllInterfaces | include `flags` `forwardable` | join `name` ` ` }}") // The hint is useful without them.
+func interfaceHint(expand func(string) (string, error)) string {
+	found, _ := expand("{{ GetAllInterfaces | include `flags` `forwardable` | join `name` ` ` }}") // The hint is useful without them.
 	names := slices.Compact(slices.Sorted(strings.FieldsSeq(found)))
 	if len(names) == 0 {
 		return "the template must match exactly one address; check the node's network, and select the interface, as in {{ GetInterfaceIP `eth0` }}"

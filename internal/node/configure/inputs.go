@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
 
 // inputs are the values of the references in node.hcl.
@@ -34,13 +37,37 @@ type inputs struct {
 // readTimeout is for all references. The unit has a minute and a half, and the search for node.hcl may need a third of it.
 const readTimeout = 40 * time.Second
 
+// inputReader reads the references of node.hcl, for a run or a renewal.
+type inputReader struct {
+	product     server.Product
+	reader      reference.Reader
+	certificate nodeCertificate
+	listener    *clientListener
+}
+
+// newInputReader needs the trial only in the mode [trying].
+func newInputReader(o Options, m mode, trial *trialRun) inputReader {
+	return inputReader{
+		product: o.Server,
+		reader:  o.reader(),
+		certificate: nodeCertificate{
+			root: o.Root, log: o.Log, now: o.Now, mode: m, trial: trial, issue: o.Issue,
+			store: keyringStore{o.Root, o.Log}, servers: ownServers{o.Root, o.Server, o.Baked.APIPort},
+		},
+		listener: &clientListener{
+			root: o.Root, log: o.Log, now: o.Now, mode: m, issue: o.Issue,
+			directory: filepath.Join(o.Root, render.SettingsDirectory(o.Server)),
+		},
+	}
+}
+
 // read reads all references and reports all errors together.
-func (o Options) read(ctx context.Context, config *node.Config, own addresses) (inputs, error) {
+func (r inputReader) read(ctx context.Context, config *node.Config, own addresses) (inputs, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	var in inputs
-	reader := o.reader()
-	material, notRenewed, err := o.material(ctx, reader, config, own)
+	reader := r.reader
+	material, notRenewed, err := r.certificate.material(ctx, reader, config, own)
 	errs := []error{err}
 	in.material, in.notRenewed, in.materialErr = material, notRenewed, err
 	reader = reader.WithCAs(material.CA)
@@ -57,7 +84,7 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 		}
 		errs = append(errs, ofSeal(*seal, in.checkSealPair(*seal)))
 	}
-	in.settings, err = o.readSettings(ctx, reader, config.Server)
+	in.settings, err = readSettings(ctx, r.product, reader, config.Server)
 	errs = append(errs, err)
 	if config.License != nil {
 		if in.license, err = reader.License(ctx, config.License.Key); err != nil {
@@ -96,7 +123,7 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 	}
 	in.telemetry = t
 	if in.materialErr == nil { // It comes last, because an order may take all the time that is left.
-		o.readClientListener(ctx, reader, config.ClientListener, &in)
+		r.listener.read(ctx, reader, config.ClientListener, &in)
 	}
 	return in, errors.Join(errs...)
 }
@@ -107,10 +134,6 @@ func ofSeal(seal node.Seal, err error) error {
 		return fmt.Errorf("disabled %w", err)
 	}
 	return err
-}
-
-func (o Options) reader() reference.Reader {
-	return reference.Reader{Credentials: o.Credentials, Root: o.Root, RootCAs: o.RootCAs, Secret: o.Secret}
 }
 
 // expires returns when the node's certificate expires.

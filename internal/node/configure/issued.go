@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,9 +18,21 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
+// nodeCertificate finds the node's certificate and the cluster's CA. It has a certificate issued if node.hcl names an issuer.
+type nodeCertificate struct {
+	root    string
+	log     *slog.Logger
+	now     func() time.Time
+	mode    mode
+	trial   *trialRun
+	issue   IssueFunc
+	store   keyringStore
+	servers ownServers
+}
+
 // material reads the TLS material. notRenewed is why an issuer has failed while another certificate can be used.
-func (o Options) material(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (m reference.Material, notRenewed, err error) {
-	m, notRenewed, err = o.nodeMaterial(ctx, reader, config, own)
+func (n nodeCertificate) material(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (m reference.Material, notRenewed, err error) {
+	m, notRenewed, err = n.nodeMaterial(ctx, reader, config, own)
 	from := config.TLS
 	if err != nil || from.ClientCert == "" {
 		return m, notRenewed, err
@@ -32,8 +45,8 @@ func (o Options) material(ctx context.Context, reader reference.Reader, config *
 	}
 	// The node's own certificate must not expire because of this one, so a renewal keeps the pair that is in use.
 	err = fmt.Errorf("tls: client_cert and client_key: %w", err)
-	cert, certErr := text.ReadFile(o.path(node.AgentTLS + "/client.crt"))
-	key, keyErr := text.ReadFile(o.path(node.AgentTLS + "/client.key"))
+	cert, certErr := text.ReadFile(filepath.Join(n.root, node.AgentTLS+"/client.crt"))
+	key, keyErr := text.ReadFile(filepath.Join(n.root, node.AgentTLS+"/client.key"))
 	if certErr != nil || keyErr != nil {
 		return m, notRenewed, err
 	}
@@ -43,7 +56,7 @@ func (o Options) material(ctx context.Context, reader reference.Reader, config *
 
 // nodeMaterial reads the node's own certificate and the CA. With an issuer other than the cluster, the certificate and its
 // key are those of this boot, until they are due for renewal: the key is never on a disk.
-func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (_ reference.Material, notRenewed, err error) {
+func (n nodeCertificate) nodeMaterial(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (_ reference.Material, notRenewed, err error) {
 	issuer := config.TLS.Issuer
 	if issuer == nil {
 		m, err := reader.Material(ctx, config.TLS.References())
@@ -55,17 +68,17 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 	}
 	names := certificateNames(config, own)
 	if issuer.Cluster != nil {
-		return o.clusterMaterial(ctx, reader, config, m, names)
+		return n.clusterMaterial(ctx, reader, config, m, names)
 	}
 	inUse := node.AgentTLS
 	if config.TLS.Fallback != nil {
 		inUse = issuedDirectory // the agent may have the fallback, which is always due for renewal
 	}
-	current, expires, renewAt := o.stored(inUse, m, names)
-	if o.Now().Before(renewAt) {
+	current, expires, renewAt := n.stored(inUse, m, names)
+	if n.now().Before(renewAt) {
 		return current, nil, nil
 	}
-	if unused, _, renewAt := o.stored(issuedDirectory, m, names); o.Now().Before(renewAt) {
+	if unused, _, renewAt := n.stored(issuedDirectory, m, names); n.now().Before(renewAt) {
 		return unused, nil, nil
 	}
 	limited := ctx
@@ -74,8 +87,8 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 		limited, cancel = context.WithTimeout(ctx, readTimeout/2) // the fallback needs time too
 		defer cancel()
 	}
-	m.Cert, m.Key, err = o.Issue(limited, *issuer, reader.WithCAs(m.CA), names)
-	if err != nil && o.Now().Before(expires) {
+	m.Cert, m.Key, err = n.issue(limited, *issuer, reader.WithCAs(m.CA), names)
+	if err != nil && n.now().Before(expires) {
 		return current, fmt.Errorf("the node's certificate is not renewed, the old one stays in use until %s: %w", expires.UTC().Format(time.RFC3339), err), nil
 	}
 	if fallback := config.TLS.Fallback; err != nil && fallback != nil {
@@ -87,8 +100,8 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 		return m, fmt.Errorf("the node uses its fallback certificate until the issuer responds: %w", notIssued), nil
 	}
 	if err == nil {
-		if err := keepIssued(o.Root, m); err != nil {
-			o.Log.WarnContext(ctx, "cannot keep the new certificate for another attempt", "error", err)
+		if err := keepIssued(n.root, m); err != nil {
+			n.log.WarnContext(ctx, "cannot keep the new certificate for another attempt", "error", err)
 		}
 	}
 	return m, nil, err
@@ -123,15 +136,15 @@ func certificateNames(config *node.Config, own addresses) []string {
 
 // stored completes the material with the certificate in a directory, which is renewed after two thirds of its life. Without a valid one both times are zero:
 // on the first run of a boot, or when the CA or the names have changed.
-func (o Options) stored(directory string, m reference.Material, names []string) (_ reference.Material, expires, renewAt time.Time) {
-	cert, certErr := text.ReadFile(o.path(directory + "/tls.crt"))
-	key, keyErr := text.ReadFile(o.path(directory + "/tls.key"))
+func (n nodeCertificate) stored(directory string, m reference.Material, names []string) (_ reference.Material, expires, renewAt time.Time) {
+	cert, certErr := text.ReadFile(filepath.Join(n.root, directory+"/tls.crt"))
+	key, keyErr := text.ReadFile(filepath.Join(n.root, directory+"/tls.key"))
 	certs, err := certificates.Parse(cert)
 	if certErr != nil || keyErr != nil || err != nil {
 		return m, expires, renewAt
 	}
 	m.Cert, m.Key = cert, reference.NewSecret(key)
-	if _, err := reference.CheckTLS(m, names, o.Now()); err != nil {
+	if _, err := reference.CheckTLS(m, names, n.now()); err != nil {
 		return m, expires, renewAt
 	}
 	return m, certs[0].NotAfter, renewalTime(certs[0])

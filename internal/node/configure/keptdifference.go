@@ -13,8 +13,8 @@ import (
 
 // grantsNothing reports whether the file differs from the source's only in ways that give nobody access: by further
 // revocations, and as [grantsNoMore] allows.
-func (o Options) grantsNothing(k kept, found source.Document) bool {
-	base, other, valid := o.parseBoth(k, found)
+func (e examiner) grantsNothing(k kept) bool {
+	base, other, valid := e.parseBoth(k)
 	if !valid || base.Operator == nil || other.Operator == nil {
 		return false
 	}
@@ -24,22 +24,22 @@ func (o Options) grantsNothing(k kept, found source.Document) bool {
 
 // mayWithdrawAccess reports whether an admin may have sent the file to a release that kept no evidence, in order to take
 // away something that the source's file grants. Revocations do not count, because they are held in any case.
-func (o Options) mayWithdrawAccess(k kept, found source.Document) bool {
+func (e examiner) mayWithdrawAccess(k kept) bool {
 	_, attached := configsig.Detach(k.Content)
 	claimsEvidence := len(k.Tags) > 0 || k.Voucher != nil || attached != nil
 	if !k.Sent || claimsEvidence {
 		return false
 	}
-	base, other, valid := o.parseBoth(k, found)
+	base, other, valid := e.parseBoth(k)
 	if !valid || base.Operator == nil { // Without the operator's API, nobody can have sent a file.
 		return false
 	}
 	return other.Operator == nil || !grantsNoMore(base, other)
 }
 
-func (o Options) parseBoth(k kept, found source.Document) (ofSource, ofKept *node.Config, valid bool) {
-	ofSource, sourceErr := parse(o.image(), found)
-	ofKept, keptErr := parse(o.image(), source.Document{Source: found.Source, Content: k.Content})
+func (e examiner) parseBoth(k kept) (ofSource, ofKept *node.Config, valid bool) {
+	ofSource, sourceErr := parse(e.image, e.found)
+	ofKept, keptErr := parse(e.image, source.Document{Source: e.found.Source, Content: k.Content})
 	return ofSource, ofKept, sourceErr == nil && keptErr == nil
 }
 

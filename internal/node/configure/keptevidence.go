@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -14,26 +13,19 @@ import (
 // errNoOperatorsCA means that the node can tell neither that a voucher is genuine nor that it is not.
 var errNoOperatorsCA = errors.New("the operators' CA that the source's node.hcl names is not available")
 
-// examiner decides whether a kept file may replace the source's node.hcl.
+// examiner decides whether a kept file or a changed credential may replace the source's.
 type examiner struct {
-	Options
+	root      string
+	image     node.Image
+	source    sourceCredentials
 	found     source.Document // the source's node.hcl
 	config    *node.Config    // nil: found is invalid
 	operators func() ([]byte, error)
 }
 
-func (o Options) examinerOf(ctx context.Context, found source.Document, zone func() string) examiner {
-	e := examiner{Options: o, found: found}
-	if config, invalid := parse(o.image(), found); invalid == nil {
-		e.config = config
-	}
-	e.operators = sync.OnceValues(func() ([]byte, error) { return e.readOperators(ctx, zone) })
-	return e
-}
-
 // atNextBoot returns why a boot with today's source would not use the file, or nil.
 func (e examiner) atNextBoot(k kept) error {
-	if e.isTagged(k) || e.needsNoEvidence(k) {
+	if e.source.isTagged(k) || e.needsNoEvidence(k) {
 		return nil
 	}
 	return e.checkVoucher(k)
@@ -50,9 +42,9 @@ func (e examiner) needsNoEvidence(k kept) bool {
 	if e.found.Source == node.ConfigPath {
 		return true // Whoever can plant the file can write the source too.
 	}
-	seedKeys, err := e.sources().SeedKeys()
+	seedKeys, err := e.source.sources.SeedKeys()
 	requiresSignatures := err != nil || len(seedKeys) > 0
-	return !requiresSignatures && e.grantsNothing(k, e.found)
+	return !requiresSignatures && e.grantsNothing(k)
 }
 
 // checkVoucher returns an error unless an operator of this cluster has signed the file.
@@ -78,15 +70,15 @@ func (e examiner) checkVoucher(k kept) error {
 
 // checkSigner verifies a voucher with the operators' CA.
 func (e examiner) checkSigner(v *configsig.Voucher, purpose configsig.Purpose, digest string) error {
-	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, revokedIn(e.image(), e.found.Content)) }
+	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, revokedIn(e.image, e.found.Content)) }
 	cas, unreadable := e.operators()
 	if unreadable == nil {
 		return verify(cas)
 	}
 	// The operator's API now runs with the last good CA certificates, so their admins could send a node.hcl anyway. They
 	// are on the same partition, so a node that has keys for tags, or should have, does not rely on them.
-	last, hasLast := lastOperator(e.Root)
-	hasKeys := len(e.tagsUnder(tagKeys, nil)) > 0 || len(e.sources().SeedSecrets().Withheld) > 0
+	last, hasLast := lastOperator(e.root)
+	hasKeys := len(e.source.tagsUnder(tagKeys, nil)) > 0 || len(e.source.sources.SeedSecrets().Withheld) > 0
 	if hasLast && !hasKeys && verify([]byte(last.CA)) == nil {
 		return nil
 	}
@@ -95,7 +87,7 @@ func (e examiner) checkSigner(v *configsig.Voucher, purpose configsig.Purpose, d
 
 // checkCluster binds a voucher to the cluster that the signed file names, because clusters may share their operators.
 func (e examiner) checkCluster(signed []byte) error {
-	config, invalid := parse(e.image(), source.Document{Content: signed})
+	config, invalid := parse(e.image, source.Document{Content: signed})
 	if invalid != nil {
 		return errors.New("it is not valid for this image")
 	}
@@ -111,15 +103,15 @@ func (e examiner) clusterName() string {
 	if e.config != nil {
 		return e.config.Cluster.Name
 	}
-	return recordedCluster(e.Root)
+	return recordedCluster(e.root)
 }
 
 // readOperators reads the operators' CA certificates that the source's node.hcl refers to. If its operator block has a
 // mistake, they are those of the default credential.
-func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte, error) {
-	block, clusterCA := node.ParseOperator(e.found.Content, e.image())
+func (e examiner) readOperators(ctx context.Context, m mode, setup firewallSetup) ([]byte, error) {
+	block, clusterCA := node.ParseOperator(e.found.Content, e.image)
 	if block == nil {
-		cas, err := e.sourceReader().Certificates(ctx, "credential:"+node.CredentialOperatorCA)
+		cas, err := e.source.reader.Certificates(ctx, "credential:"+node.CredentialOperatorCA)
 		if err != nil {
 			return nil, errors.New("that file is invalid")
 		}
@@ -127,17 +119,16 @@ func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte
 	}
 	kind, _ := block.CA.Split()
 	needsNetwork := kind != "credential" && kind != "file"
-	firewallIsClosed := e.trial == nil // The node is starting. A reload must not apply a file that it has not checked.
+	firewallIsClosed := m == booting // A reload must not apply a file that it has not checked.
 	if e.config != nil && needsNetwork && firewallIsClosed {
-		sets := newFirewallSetup(e.Options, zone)
-		if err := errors.Join(sets.applyInbound(e.config), sets.applyOutbound(ctx, e.config, nil)); err != nil {
+		if err := errors.Join(setup.applyInbound(e.config), setup.applyOutbound(ctx, e.config, nil)); err != nil {
 			return nil, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
 	defer cancel()
-	reader := e.sourceReader()
-	reader.Fetcher.Allow = e.Firewall.Allow
+	reader := e.source.reader
+	reader.Fetcher.Allow = setup.sets.Allow
 	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
 	return reader.WithCAs(cluster).Certificates(ctx, block.CA)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/keyring"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 const (
@@ -26,7 +25,11 @@ const (
 
 // ownIssuer finds the certificate of a node with issuer "cluster", for one run.
 type ownIssuer struct {
-	Options
+	root     string
+	now      func() time.Time
+	mode     mode
+	store    keyringStore
+	servers  ownServers
 	config   *node.Config
 	needs    keyring.Needs
 	ring     keyring.Keyring
@@ -34,17 +37,18 @@ type ownIssuer struct {
 }
 
 // clusterMaterial completes the material with the best certificate that the node has or can get.
-func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, config *node.Config, m reference.Material,
+func (n nodeCertificate) clusterMaterial(ctx context.Context, reader reference.Reader, config *node.Config, m reference.Material,
 	names []string,
 ) (_ reference.Material, notRenewed, err error) {
-	lock, err := keyringStore{o.Root, o.Log}.lock(ctx)
+	lock, err := n.store.lock(ctx)
 	if err != nil {
 		return m, nil, err
 	}
 	defer lock.Close()
-	c := &ownIssuer{Options: o, config: config, needs: keyring.Needs{Names: names, CA: m.CA, Now: o.Now()}}
+	c := &ownIssuer{root: n.root, now: n.now, mode: n.mode, store: n.store, servers: n.servers, config: config}
+	c.needs = keyring.Needs{Names: names, CA: m.CA, Now: n.now()}
 	var unreadable error
-	c.ring, unreadable = keyringStore{o.Root, o.Log}.read(ctx)
+	c.ring, unreadable = n.store.read(ctx)
 	noFallback := c.readFallback(ctx, reader.WithCAs(m.CA))
 	problem := unreadable
 	if unreadable == nil { // Otherwise a new certificate could replace keys that are only out of reach.
@@ -65,8 +69,8 @@ func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, c
 		m.From.Key = config.TLS.Fallback.Key
 	}
 	notRenewed = c.describe(pair, kind, problem)
-	if o.trying() {
-		return m, notRenewed, c.judgeTrial(pair, notRenewed)
+	if n.mode == trying {
+		return m, notRenewed, n.trial.checkTriedNames(pair, names, notRenewed)
 	}
 	return m, notRenewed, nil
 }
@@ -104,7 +108,7 @@ func (c *ownIssuer) best() (keyring.Pair, pairKind) {
 	pairs := slices.Concat(c.ring.Pairs, c.fallback)
 	i := c.needs.Best(pairs)
 	switch {
-	case i < 0, isNewNode(c.Root) && c.needs.Expired(pairs[i]):
+	case i < 0, isNewNode(c.root) && c.needs.Expired(pairs[i]):
 		return keyring.Pair{}, none
 	case i < len(c.ring.Pairs):
 		return pairs[i], ofKeyring
@@ -114,9 +118,9 @@ func (c *ownIssuer) best() (keyring.Pair, pairKind) {
 
 // update executes an operator's order, or else renews a certificate that is due.
 func (c *ownIssuer) update(ctx context.Context) error {
-	order, err := readJSON[Order](c.Root, orderPath)
+	order, err := readJSON[Order](c.root, orderPath)
 	if order != nil || err != nil {
-		defer WithdrawOrder(c.Root) // A run that is stopped leaves the order to the next one.
+		defer WithdrawOrder(c.root) // A run that is stopped leaves the order to the next one.
 	}
 	pair, kind := c.best()
 	switch {
@@ -145,7 +149,7 @@ func (c *ownIssuer) install(chain []byte) error {
 
 // renew does nothing if no certificate can log in. The caller sees that from the best pair.
 func (c *ownIssuer) renew(ctx context.Context) error {
-	inUse := ownServers{c.Root, c.Server, c.Baked.APIPort}.pairInUse()
+	inUse := c.servers.pairInUse()
 	logins := slices.Concat(c.ring.Pairs, c.fallback, inUse) // A pair for other names or another CA may still log in.
 	patience := renewalPatience
 	if best, kind := c.best(); kind != none {
@@ -158,12 +162,12 @@ func (c *ownIssuer) renew(ctx context.Context) error {
 	if len(logins) == 0 {
 		return nil
 	}
-	if err := checkClient(c.Now(), logins[0].PEM(), c.needs.CA); err != nil {
+	if err := checkClient(c.now(), logins[0].PEM(), c.needs.CA); err != nil {
 		return hints.With(fmt.Errorf("the node cannot log in: %s", reasonOf(err)), signHint)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	renewed, err := ownServers{c.Root, c.Server, c.Baked.APIPort}.ownCluster(c.config, c.needs.CA).Renew(ctx, logins[0], c.needs)
+	renewed, err := c.servers.ownCluster(c.config, c.needs.CA).Renew(ctx, logins[0], c.needs)
 	if err != nil {
 		return err
 	}
@@ -176,7 +180,7 @@ func (c *ownIssuer) keepPair(pair keyring.Pair) error {
 	if !c.mayReturn() {
 		ring.Pairs = ring.Pairs[:1]
 	}
-	if err := (keyringStore{c.Root, c.Log}).write(ring); err != nil {
+	if err := c.store.write(ring); err != nil {
 		return err
 	}
 	c.ring = ring
@@ -185,7 +189,7 @@ func (c *ownIssuer) keepPair(pair keyring.Pair) error {
 
 // mayReturn reports whether a reload is on trial. It reads the file, because a renewal can run beside the reload.
 func (c *ownIssuer) mayReturn() bool {
-	trial, err := readJSON[Trial](c.Root, trialPath)
+	trial, err := readJSON[Trial](c.root, trialPath)
 	return trial != nil || err != nil
 }
 
@@ -197,7 +201,7 @@ func (c *ownIssuer) waiting(why error) error {
 		}
 	}
 	names := strings.Join(c.needs.Names, ", ")
-	if c.trying() {
+	if c.mode == trying {
 		return errors.Join(hints.With(fmt.Errorf("the node has no certificate for %s", names), beforeReloadHint), why)
 	}
 	return errors.Join(hints.With(fmt.Errorf("%w for %s", errAwaitsCertificate, names), signHint), why)
@@ -219,32 +223,4 @@ func (c *ownIssuer) describe(pair keyring.Pair, kind pairKind, problem error) er
 		return fmt.Errorf("the node uses its fallback certificate until the cluster issues one: %w", problem)
 	}
 	return fmt.Errorf("the node's certificate is not renewed, the old one stays in use until %s: %w", expires, problem)
-}
-
-// judgeTrial refuses a reload that asks for a name and does not get it. Any other reload at most gets a warning, because it
-// may be what repairs the cluster.
-func (c *ownIssuer) judgeTrial(pair keyring.Pair, notRenewed error) error {
-	if missing := keyring.Missing(pair.Chain[0], c.addedNames()); len(missing) > 0 {
-		refusal := fmt.Errorf("the node has no certificate for %s", strings.Join(missing, ", "))
-		return errors.Join(hints.With(refusal, beforeReloadHint), notRenewed)
-	}
-	warn := func(warning string) { c.trial.Noted.IfAccepted = append(c.trial.Noted.IfAccepted, warning) }
-	if notRenewed != nil {
-		warn(reasonOf(notRenewed))
-	}
-	if unlisted := pair.Unlisted(c.needs.Names); len(unlisted) > 0 {
-		warn(fmt.Sprintf("node.hcl does not list %s, which this node's certificate contains, and a new node's would lack",
-			strings.Join(unlisted, ", ")))
-	}
-	return writeJSON(c.Root, trialPath, c.trial)
-}
-
-// addedNames returns the names that the trial adds on a node that had this issuer before.
-func (c *ownIssuer) addedNames() []string {
-	before, invalid := parse(c.image(), source.Document{Content: c.trial.Previous})
-	if invalid != nil || c.previous == nil || before.TLS.ClusterIssuer() == nil {
-		return nil
-	}
-	had := certificateNames(before, addresses{c.previous.Identity.APIAddr, c.previous.Identity.ClusterAddr})
-	return slices.DeleteFunc(slices.Clone(c.needs.Names), func(name string) bool { return slices.Contains(had, name) })
 }

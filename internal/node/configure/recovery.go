@@ -85,12 +85,12 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 		where, err := delivery.deliver(ctx, place, name, sealed)
 		if err != nil {
 			// The key opens nothing, and each attempt makes another one.
-			_ = os.Remove(o.path(path.Join(RecoveryDirectory, name)))
+			_ = os.Remove(filepath.Join(o.Root, path.Join(RecoveryDirectory, name)))
 			return result, fmt.Errorf("cannot create the data partitions: cannot deliver their recovery key: %w", err)
 		}
 		result.DeliveredTo = append(result.DeliveredTo, where)
 	}
-	if err := atomicfile.WriteFile(o.path(RecoveryKeyPath), key.text.Reveal(), 0o600); err != nil {
+	if err := atomicfile.WriteFile(filepath.Join(o.Root, RecoveryKeyPath), key.text.Reveal(), 0o600); err != nil {
 		return result, fmt.Errorf("cannot write the recovery key: %w", err)
 	}
 	return result, nil

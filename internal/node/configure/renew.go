@@ -33,13 +33,12 @@ type Renewal struct {
 // Renew reads the references of node.hcl again. New TLS material replaces the old if it is valid, and reload makes the server use it; the agent
 // notices it by itself. Invalid material is an error, and the old stays in use. Other changes of node.hcl wait for the next boot.
 func Renew(ctx context.Context, o Options, reload func(context.Context) error) (Renewal, error) {
-	o.renewing = true
 	id, err := readIdentity(o.Root)
 	if err != nil {
 		return Renewal{}, err
 	}
 	if _, err := os.Stat(filepath.Join(o.Root, trialPath)); errors.Is(err, fs.ErrNotExist) {
-		_ = o.forgetPrevious() // The operation that has accepted a trial may not delete the copy.
+		_ = forgetPrevious(o.Root, o.Server) // The operation that has accepted a trial may not delete the copy.
 	}
 	document, err := readDocument(o.Root)
 	if err != nil {
@@ -50,7 +49,7 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 		return Renewal{}, err
 	}
 	own := addresses{id.APIAddr, id.ClusterAddr}
-	in, unread := o.read(ctx, config, own)
+	in, unread := newInputReader(o, renewing, nil).read(ctx, config, own)
 	keyringStore{o.Root, o.Log}.publishEnrolment(ctx, config, own, in)
 	if in.materialErr != nil {
 		return Renewal{}, unread

@@ -1,12 +1,15 @@
 package configure
 
 import (
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -134,4 +137,21 @@ func (f serviceFiles) writeCollector() error {
 		}
 	}
 	return atomicfile.WriteFile(filepath.Join(f.root, collector.EnvironmentFile), []byte(lines.String()), 0o600)
+}
+
+// writeFingerprint records the server's configuration and the secrets of its seal. A signal reloads the other files.
+func (f serviceFiles) writeFingerprint() error {
+	files := []string{filepath.Join(f.root, f.product.Config)}
+	for _, name := range namesIn(filepath.Join(f.root, render.SealDirectory(f.product))) {
+		files = append(files, filepath.Join(filepath.Join(f.root, render.SealDirectory(f.product)), name))
+	}
+	sum := sha256.New()
+	for _, file := range files {
+		content, err := text.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(sum, "%s %d %s", filepath.Base(file), len(content), content)
+	}
+	return atomicfile.WriteFile(filepath.Join(f.root, fingerprintPath), fmt.Appendf(nil, "%x\n", sum.Sum(nil)), 0o600)
 }

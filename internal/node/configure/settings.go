@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -18,9 +18,9 @@ import (
 const maxKeyFile = 64 << 10
 
 // readSettings reads the references of the server block, by the names of their files.
-func (o Options) readSettings(ctx context.Context, reader reference.Reader, s *node.Server) (map[string]reference.Secret, error) {
+func readSettings(ctx context.Context, product server.Product, reader reference.Reader, s *node.Server) (map[string]reference.Secret, error) {
 	files := map[string]reference.Secret{}
-	if feature.OfBaseline(o.Baked.Parameters).Has(feature.ServerBlock) && o.Server.ID == "vault" {
+	if product.ID == "vault" {
 		files[render.ConsulTokenFile] = reference.Secret{} // every client of Consul in the server fails without the file
 	}
 	var errs []error

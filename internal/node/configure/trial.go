@@ -2,9 +2,7 @@ package configure
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
-	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -163,140 +160,6 @@ func (t *Trial) End() error {
 	}
 	t.forgetCredentials()
 	return nil
-}
-
-// trying reports whether this run tries what a reload has brought, and returning whether it takes that back.
-func (o Options) trying() bool    { return o.trial != nil && !o.trial.Reverted }
-func (o Options) returning() bool { return o.trial != nil && o.trial.Reverted }
-
-// choose returns the node.hcl to use, and publishes the changed credentials. zone returns the cloud's zone.
-func (o Options) choose(ctx context.Context, sources *source.Sources, zone func() string) (source.Document, error) {
-	if o.returning() {
-		o.markIgnored(ctx, o.keepsOtherThan(o.trial.Previous))
-		return source.Document{Source: "the previous node.hcl", Content: o.trial.Previous}, o.restoreCredentials()
-	}
-	found, err := o.find(ctx, sources)
-	if err != nil {
-		return found, err
-	}
-	if o.trying() {
-		o.trial.Noted = Warnings{}
-	}
-	e, credentialsErr := o.chooseCredentials(ctx, o.examinerOf(ctx, found, zone))
-	k, unverified := o.keptInsteadOf(ctx, e)
-	ignores := unverified != nil
-	if o.trying() && o.trial.replacesKept(found) {
-		ignores = false
-	}
-	o.markIgnored(ctx, ignores)
-	if ignores {
-		if err := o.ignoreKept(ctx, unverified); err != nil {
-			return found, err
-		}
-	}
-	if o.trying() {
-		tried, err := o.try(ctx, e, k, ignores) // Its revocations count even if the credentials are refused.
-		err = errors.Join(credentialsErr, err)
-		o.noteUsed(tried)
-		if err != nil {
-			o.trial.Source = "" // Accept refuses such a trial.
-		}
-		return tried, errors.Join(err, writeJSON(o.Root, trialPath, o.trial))
-	}
-	if k != nil {
-		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
-	}
-	newRevocations(o).release(ctx, found.Content)
-	return found, credentialsErr
-}
-
-// try returns the node.hcl of the trial, and notes in the trial what it has found. k is in use instead of the source's
-// file, or nil. ignores says that there is an unverified file, which has to outlast the trial.
-func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (source.Document, error) {
-	t, tried := o.trial, e.found
-	t.Source = node.Digest(e.found.Content)
-	var sent *kept // what the node keeps if the trial is accepted
-	switch {
-	case t.Sent != nil:
-		tried = source.Document{Source: "the node.hcl that was sent", Content: t.Sent}
-		if _, apiIsOn := lastOperator(o.Root); apiIsOn { // Otherwise no admin can have sent it.
-			t.Tags = o.tags(t.keptSent())
-		}
-		if node.Digest(t.Sent) != t.Source {
-			sent = new(t.keptSent())
-		}
-	case k != nil && k.Sent && !t.Forget:
-		tried = source.Document{Source: node.KeptConfigPath, Content: k.Content}
-		sent = k
-	case ignores:
-		t.Noted.IfAccepted = append(t.Noted.IfAccepted, node.IgnoredNotice)
-	default:
-		t.FromSource = true
-	}
-	newRevocations(o).hold(ctx, tried.Content)
-	newRevocations(o).release(ctx, t.Previous)
-	if hidesRevocations(o.image(), tried) {
-		t.Noted.IfFailed = append(t.Noted.IfFailed,
-			"the new file's operator block cannot be read, so revocations that it adds are not in force")
-	}
-
-	// This comes before the previous file is kept, because the next boot is to use a source that has another network.
-	if config, invalid := parse(o.image(), tried); invalid == nil { // A later step reports what is wrong.
-		if err := newNetwork(o).checkUnchanged(config.Network); err != nil {
-			return tried, err
-		}
-	}
-	if err := o.keepPrevious(e, k); err != nil {
-		return tried, err
-	}
-	if err := o.checkTried(tried); err != nil {
-		return tried, err
-	}
-	if sent != nil {
-		return tried, t.checkLasts(e, *sent)
-	}
-	return tried, nil
-}
-
-// keepPrevious makes the previous node.hcl that of the next boot, or warns that it cannot. k is the file that is kept
-// already, or nil.
-func (o Options) keepPrevious(e examiner, k *kept) error {
-	t := o.trial
-	if !t.differsFromPrevious(e.found) {
-		return nil
-	}
-	if k == nil {
-		k = &kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[configsig.Previous]}
-		if err := o.keep(k); err != nil {
-			return err
-		}
-	}
-	if why := e.atNextBoot(*k); why != nil {
-		t.Noted.IfFailed = append(t.Noted.IfFailed,
-			"correct the source's node.hcl before the next boot, which would not use the previous file: "+reasonOf(why))
-	}
-	return nil
-}
-
-// writeFingerprint records the server's configuration and the secrets of its seal. A signal reloads the other files.
-func (o Options) writeFingerprint() error {
-	if o.returning() {
-		// A renewal may have replaced the secrets since the server has read them.
-		return atomicfile.WriteFile(o.path(fingerprintPath), []byte(o.trial.Fingerprint), 0o600)
-	}
-	files := []string{o.path(o.Server.Config)}
-	for _, name := range namesIn(o.path(render.SealDirectory(o.Server))) {
-		files = append(files, filepath.Join(o.path(render.SealDirectory(o.Server)), name))
-	}
-	sum := sha256.New()
-	for _, file := range files {
-		content, err := text.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(sum, "%s %d %s", filepath.Base(file), len(content), content)
-	}
-	return atomicfile.WriteFile(o.path(fingerprintPath), fmt.Appendf(nil, "%x\n", sum.Sum(nil)), 0o600)
 }
 
 // maxJSON is the limit of a file with two node.hcl in base64, and their vouchers.

@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/cloud"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // zonePath contains the zone that the cloud has reported last.
@@ -21,27 +20,29 @@ const zonePath = "/var/lib/hostcheck/zone"
 //
 // With zones, autopilot keeps only one voter in each. The default therefore requires a server block, which no node.hcl
 // of an earlier release contains: an upgrade alone changes no voter.
-func (o Options) setZone(ctx context.Context, config *node.Config, zone func() string) {
+func (r *run) setZone(ctx context.Context) error {
 	const key = "autopilot_redundancy_zone"
-	top := config.Server.Top()
-	if top == nil || config.License == nil {
-		return
+	top := r.config.Server.Top()
+	if top == nil || r.config.License == nil {
+		return nil
 	}
 	raft := top.Block(settings.Raft)
 	if v := raft.Get(key); v != nil {
-		config.Zone = v.Text()
-		return
+		r.config.Zone = v.Text()
+		return nil
 	}
-	if config.Zone = zone(); config.Zone == "" {
-		return
+	r.config.Zone = r.zone()
+	if r.config.Zone == "" {
+		return nil
 	}
 	if raft == nil {
 		raft = &settings.Block{Name: settings.Raft}
 		top.Blocks = append(top.Blocks, raft)
 	}
-	raft.Set(key, config.Zone)
-	o.Log.InfoContext(ctx, "the redundancy zone is the zone of the cloud", "zone", config.Zone,
+	raft.Set(key, r.config.Zone)
+	r.opts.Log.InfoContext(ctx, "the redundancy zone is the zone of the cloud", "zone", r.config.Zone,
 		"hint", "to keep every member a voter, set "+key+` = "" in the server block`)
+	return nil
 }
 
 // cloudZone uses the stored zone while the metadata service is away, so that a member neither stops nor changes its zone.
