@@ -16,7 +16,7 @@ var ownEncoding = map[string]string{
 	"internal/cluster/bootstrap/report.go":         "the report states its schema, and is never read back",
 	"internal/cluster/raftdata/directory_linux.go": "peers.json is the server's format",
 	"internal/image/cache.go":                      "the JSON is only hashed",
-	"internal/node/configure/trial.go":             "its files are in /run, and end with the boot",
+	"internal/node/configure/files.go":             "its files are in /run, and end with the boot",
 }
 
 func TestDurableJSONHasAStoredFormat(t *testing.T) {

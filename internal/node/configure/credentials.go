@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node"
@@ -199,4 +201,21 @@ func (cc credentialChooser) check(config *node.Config) error {
 
 func refersTo(config *node.Config, name string) bool {
 	return slices.Contains(config.References(), node.Reference("credential:"+name))
+}
+
+// writeMeasurements copies the credential with the expected measurements to a file that everybody can read: systemd shows a service only its
+// own credentials, and this one is not secret.
+func writeMeasurements(root string, reader reference.Reader) error {
+	content, err := reader.Credential(node.CredentialMeasurements, seed.MaxCredentials)
+	path := filepath.Join(root, "/run/hostcheck/"+node.CredentialMeasurements)
+	if errors.Is(err, fs.ErrNotExist) {
+		return os.RemoveAll(path)
+	}
+	if err == nil {
+		err = atomicfile.WriteFile(path, content, 0o644)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot copy credential %s: %w", node.CredentialMeasurements, err)
+	}
+	return nil
 }

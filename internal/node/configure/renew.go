@@ -3,7 +3,6 @@ package configure
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,7 +13,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/node"
@@ -145,18 +143,6 @@ func (r *renewer) renewOthers(ctx context.Context, config *node.Config, id node.
 	return nil
 }
 
-// checkRenewed treats warnings as errors: by now the clock is synchronized, and the old material works.
-func checkRenewed(now time.Time, m reference.Material, apiAddr string) error {
-	warnings, err := reference.CheckTLS(m, []string{node.Host(apiAddr)}, now)
-	for _, w := range warnings {
-		err = errors.Join(err, errors.New(w))
-	}
-	if err != nil {
-		return fmt.Errorf("the new TLS material is invalid, the old one stays in use: %w", err)
-	}
-	return nil
-}
-
 // renewSeal replaces the secrets of the seal, unless its type or options have changed.
 func (r *renewer) renewSeal(ctx context.Context, seal node.Seal, started string, secrets map[string]reference.Secret) (bool, error) {
 	directory, files := filepath.Join(r.root, render.SealDirectory(r.product)), sealFiles(secrets)
@@ -168,47 +154,6 @@ func (r *renewer) renewSeal(ctx context.Context, seal node.Seal, started string,
 		return false, nil
 	}
 	return true, r.group.fileset(directory, 0o750, 0o640, files)
-}
-
-func readIdentity(root string) (node.Identity, error) {
-	var id node.Identity
-	content, err := text.ReadFile(filepath.Join(root, node.IdentityPath))
-	if errors.Is(err, fs.ErrNotExist) {
-		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service fails; imagebuild node logs, or journalctl, shows its log")
-	}
-	if err == nil {
-		err = json.Unmarshal(content, &id)
-	}
-	if err != nil {
-		return id, fmt.Errorf("cannot read "+node.IdentityPath+": %w", err)
-	}
-	return id, nil
-}
-
-// sameFiles reports whether a directory has exactly these files.
-func sameFiles(directory string, files map[string][]byte) bool {
-	if !slices.Equal(namesIn(directory), slices.Sorted(maps.Keys(files))) {
-		return false
-	}
-	for name, want := range files {
-		got, err := text.ReadFile(filepath.Join(directory, name))
-		if err != nil || !bytes.Equal(got, want) {
-			return false
-		}
-	}
-	return true
-}
-
-func namesIn(directory string) []string {
-	entries, err := os.ReadDir(directory) // sorted
-	if err != nil {
-		return nil
-	}
-	var names []string
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	return names
 }
 
 // renewSettings replaces the files of the server block, unless node.hcl now refers to others. At a reload the server

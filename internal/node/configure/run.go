@@ -5,13 +5,11 @@ import (
 	"errors"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -265,25 +263,6 @@ func (r *run) logCertificateProblems(ctx context.Context) error {
 	if problem := errors.Join(r.in.notRenewed, r.in.listenerErr); problem != nil {
 		r.opts.Log.ErrorContext(ctx, problem.Error())
 	}
-	return nil
-}
-
-// checkTLS refuses an expired certificate or CA on a new node only, so it has to run before the node gets its id. On a node that has run before
-// the date must not keep the server down: it reaches all nodes at once, and the cluster itself may be needed to issue the next certificate.
-func (r *run) checkTLS(ctx context.Context) error {
-	m := r.in.material
-	hosts := []string{node.Host(r.own.api)}
-	warnings, err := reference.CheckTLS(m, hosts, r.opts.Now())
-	for _, w := range warnings {
-		r.opts.Log.WarnContext(ctx, w)
-	}
-	if err == nil || isNewNode(r.opts.Root) {
-		return err
-	}
-	if _, other := reference.CheckTLS(m, hosts, time.Time{}); other != nil { // nothing has expired at the zero time
-		return err
-	}
-	r.opts.Log.ErrorContext(ctx, "the server starts with expired TLS material, which clients refuse", "error", err)
 	return nil
 }
 

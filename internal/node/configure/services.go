@@ -1,20 +1,29 @@
 package configure
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/vault/collector"
+	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
 
 // serviceFiles writes what the server, the agent and the log shipper read below /run.
@@ -154,4 +163,93 @@ func (f serviceFiles) writeFingerprint() error {
 		fmt.Fprintf(sum, "%s %d %s", filepath.Base(file), len(content), content)
 	}
 	return atomicfile.WriteFile(filepath.Join(f.root, fingerprintPath), fmt.Appendf(nil, "%x\n", sum.Sum(nil)), 0o600)
+}
+
+// documentPath is the node.hcl of this boot. Later runs of configure renew what it refers to, without searching for node.hcl again.
+const documentPath = "/run/hostcheck/node.hcl"
+
+func writeDocument(root string, d source.Document) error {
+	path := filepath.Join(root, documentPath)
+	err := os.MkdirAll(filepath.Dir(path), 0o755)
+	if err == nil {
+		err = atomicfile.WriteFile(path, d.Content, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write %s: %w", documentPath, err)
+	}
+	return nil
+}
+
+func readDocument(root string) (source.Document, error) {
+	content, err := text.ReadFile(filepath.Join(root, documentPath))
+	if err != nil {
+		return source.Document{}, fmt.Errorf("cannot read node.hcl of this boot: %w", err)
+	}
+	return source.Document{Source: documentPath, Content: content}, nil
+}
+
+// writeIdentity writes the agent's input. Only root can read it, because it contains users and roles.
+func writeIdentity(root string, id node.Identity) error {
+	content, err := json.MarshalIndent(id, "", "  ")
+	if err != nil {
+		return err
+	}
+	if len(content) >= node.MaxIdentity {
+		return hints.With(fmt.Errorf("node.hcl and its CA certificates are %d bytes, the maximum is %d", len(content), node.MaxIdentity), "refer to fewer CA certificates")
+	}
+	path := filepath.Join(root, node.IdentityPath)
+	err = os.MkdirAll(filepath.Dir(path), 0o755)
+	if err == nil {
+		err = atomicfile.WriteFile(path, append(content, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write %s: %w", node.IdentityPath, err)
+	}
+	if err := id.AuditTrail().Write(root); err != nil {
+		return fmt.Errorf("cannot write %s: %w", node.AuditTrailPath, err)
+	}
+	return nil
+}
+
+func readIdentity(root string) (node.Identity, error) {
+	var id node.Identity
+	content, err := text.ReadFile(filepath.Join(root, node.IdentityPath))
+	if errors.Is(err, fs.ErrNotExist) {
+		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service fails; imagebuild node logs, or journalctl, shows its log")
+	}
+	if err == nil {
+		err = json.Unmarshal(content, &id)
+	}
+	if err != nil {
+		return id, fmt.Errorf("cannot read "+node.IdentityPath+": %w", err)
+	}
+	return id, nil
+}
+
+// writeSealSettings lets the agent name the seal's key, and lets a reload find out whether it may repair the seal.
+func writeSealSettings(root string, config *node.Config, in inputs) error {
+	seal := config.Seal
+	if seal.Type == "" || seal.Type == "shamir" {
+		return sealhealth.Settings{}.Write(root)
+	}
+	sum := sha256.New()
+	if err := json.NewEncoder(sum).Encode([]any{seal, config.Proxy}); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(in.seal)) {
+		fmt.Fprintf(sum, "%s %q\n", name, in.seal[name].Reveal())
+	}
+	return sealhealth.Settings{Type: seal.Type, Key: keyOf(seal.Options), Digest: fmt.Sprintf("%x", sum.Sum(nil))}.Write(root)
+}
+
+// keyOf names the key of any type of seal, and its place.
+func keyOf(options map[string]string) string {
+	name := cmp.Or(options["key_name"], options["kms_key_id"], options["crypto_key"], options["key_label"], options["key_id"], options["current_key_id"])
+	if folder := cmp.Or(options["mount_path"], options["key_ring"]); folder != "" {
+		name = path.Join(folder, name)
+	}
+	if place := cmp.Or(options["address"], options["vault_name"], options["project"], options["endpoint"], options["region"], options["token_label"]); place != "" {
+		name += " at " + place
+	}
+	return name
 }

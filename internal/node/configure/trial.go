@@ -5,14 +5,11 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -162,41 +159,53 @@ func (t *Trial) End() error {
 	return nil
 }
 
-// maxJSON is the limit of a file with two node.hcl in base64, and their vouchers.
-const maxJSON = 8 * node.MaxConfigSize
-
-// readJSON returns the first value in a file, or nil if the file does not exist.
-func readJSON[T any](root, path string) (*T, error) { return readJSONUpTo[T](root, path, maxJSON) }
-
-func readJSONUpTo[T any](root, path string, limit int64) (*T, error) {
-	content, err := text.ReadFileUpTo(filepath.Join(root, path), limit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	value := new(T)
-	if err == nil {
-		err = json.NewDecoder(bytes.NewReader(content)).Decode(value)
-	}
-	if err != nil {
-		return nil, hints.With(fmt.Errorf("cannot read %s: %w", path, err), "reboot the node")
-	}
-	return value, nil
+// Verdict is what the client of a reload has found out with new connections.
+type Verdict struct {
+	Token     string `json:"token"`               // of the [Trial]
+	Objection string `json:"objection,omitempty"` // empty: nothing is worse than before
 }
 
-func writeJSON(root, path string, value any) error {
-	content, err := json.Marshal(value)
-	if err == nil {
-		err = atomicfile.WriteFile(filepath.Join(root, path), content, 0o600, atomicfile.Durable)
-	}
-	if err != nil {
-		return fmt.Errorf("cannot write %s: %w", path, err)
-	}
-	return nil
-}
+// ErrNoTrial is the error of a verdict that comes too late, or is about another trial.
+var ErrNoTrial = errors.New("no reload waits for this verdict")
 
-func removeDurably(root, path string) error {
-	if err := os.Remove(filepath.Join(root, path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// Deliver passes a verdict to the process that runs the trial. It appends to the trial's file, so that it can neither
+// overwrite a return that begins at the same moment, nor bring back a trial that has just ended.
+func (v Verdict) Deliver(root string) error {
+	t, err := readJSON[Trial](root, trialPath)
+	if err != nil {
 		return err
 	}
-	return atomicfile.SyncDirectory(filepath.Dir(filepath.Join(root, path)))
+	if t == nil || t.Reverted || t.Token != v.Token {
+		return ErrNoTrial
+	}
+	file, err := os.OpenFile(filepath.Join(root, trialPath), os.O_WRONLY|os.O_APPEND, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ErrNoTrial
+	}
+	if err != nil {
+		return err
+	}
+	err = json.NewEncoder(file).Encode(v)
+	return errors.Join(err, file.Close())
+}
+
+// Verdict returns the first verdict that was delivered for the trial, or nil.
+func (t *Trial) Verdict() *Verdict {
+	content, err := text.ReadFileUpTo(filepath.Join(t.root, trialPath), maxJSON)
+	if err != nil {
+		return nil
+	}
+	values := json.NewDecoder(bytes.NewReader(content))
+	if values.Decode(new(Trial)) != nil {
+		return nil
+	}
+	for {
+		var v Verdict
+		if values.Decode(&v) != nil {
+			return nil
+		}
+		if v.Token == t.Token {
+			return &v
+		}
+	}
 }

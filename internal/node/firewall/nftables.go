@@ -1,10 +1,12 @@
 package firewall
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -112,4 +114,153 @@ func portElements(ports []uint16) []nftables.SetElement {
 		out = append(out, nftables.SetElement{Key: binary.BigEndian.AppendUint16(nil, port)})
 	}
 	return out
+}
+
+// Allow adds addresses to the sets egress4 and egress6, and returns a function that restores their elements.
+//
+// The baked ruleset allows DNS, NTP and the metadata service. The server of node.hcl is the only other one that a node needs before it has its
+// node.hcl, so it is allowed for the time of the request.
+func (n Nftables) Allow(addresses []netip.Addr) (restore func() error, err error) {
+	conn, err := nftables.New()
+	if err != nil {
+		return nil, fmt.Errorf("cannot open netlink: %w", err)
+	}
+	before := []Set{{Name: "egress4"}, {Name: "egress6", IPv6: true}}
+	for i := range before {
+		elements, err := conn.GetSetElements(kernelSet(before[i]))
+		if err != nil {
+			return nil, explainNetlink(err)
+		}
+		before[i].Ranges = ranges(elements)
+	}
+	if err := n.Replace(withAddresses(before, addresses)); err != nil {
+		return nil, err
+	}
+	return func() error { return n.Replace(before) }, nil
+}
+
+func withAddresses(sets []Set, addresses []netip.Addr) []Set {
+	out := slices.Clone(sets)
+	for i, s := range out {
+		all := slices.Clone(s.Ranges)
+		for _, a := range addresses {
+			if a = a.Unmap().WithZone(""); a.Is6() == s.IPv6 {
+				all = append(all, Range{a, a})
+			}
+		}
+		out[i].Ranges = union(all)
+	}
+	return out
+}
+
+// ranges is the inverse of elements. The kernel lists them in any order.
+func ranges(elements []nftables.SetElement) []Range {
+	type edge struct {
+		at  netip.Addr
+		end bool
+	}
+	var edges []edge
+	for _, e := range elements {
+		if a, ok := netip.AddrFromSlice(e.Key); ok {
+			edges = append(edges, edge{a, e.IntervalEnd})
+		}
+	}
+	slices.SortFunc(edges, func(a, b edge) int {
+		return cmp.Or(a.at.Compare(b.at), cmp.Compare(order(a.end), order(b.end)))
+	})
+	var out []Range
+	for i, e := range edges {
+		if e.end {
+			continue
+		}
+		last := highest(e.at)
+		if i+1 < len(edges) {
+			last = edges[i+1].at.Prev()
+		}
+		out = append(out, Range{e.at, last})
+	}
+	return out
+}
+
+// order sorts the end of a range before the beginning of the next one at the same address.
+func order(end bool) int {
+	if end {
+		return 0
+	}
+	return 1
+}
+
+// highest returns the last address of the family.
+func highest(a netip.Addr) netip.Addr { return lastOf(netip.PrefixFrom(a, 0)) }
+
+// leftOutSet contains the addresses that may not connect to the Raft port. node.hcl does not fill it.
+const leftOutSet = "left_out"
+
+// CanFence reports whether the ruleset has the set for [Nftables.Fence]. Those of earlier releases do not.
+func (Nftables) CanFence() bool {
+	_, err := new(nftables.Conn).GetSetByName(table, leftOutSet+"4")
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission)
+}
+
+// Fence closes the Raft port to exactly these addresses. It leaves sets alone that are right, because the agent verifies
+// the host after each change.
+func (n Nftables) Fence(addresses []netip.Addr) error {
+	var hosts []netip.Prefix
+	for _, a := range addresses {
+		a = a.Unmap()
+		hosts = append(hosts, netip.PrefixFrom(a, a.BitLen()))
+	}
+	v4, v6 := merge(hosts)
+	wanted := []Set{{Name: leftOutSet + "4", Ranges: v4}, {Name: leftOutSet + "6", IPv6: true, Ranges: v6}}
+	for _, s := range wanted {
+		present, err := rangesOf(s)
+		if err != nil || !slices.Equal(present, s.Ranges) {
+			return n.Replace(wanted)
+		}
+	}
+	return nil
+}
+
+// IsPeer reports whether an address is in firewall.cluster_peers.
+func (Nftables) IsPeer(a netip.Addr) bool { return inSet("cluster_peers", a) }
+
+// IsOnlyPeer reports whether an address reaches the agent's port only because it is in firewall.cluster_peers.
+func (n Nftables) IsOnlyPeer(a netip.Addr) bool {
+	return !inSet("monitoring", a) && !inSet("load_balancers", a) && n.IsPeer(a) && n.CanFence()
+}
+
+// IsLoadBalancer reports whether an address is in firewall.load_balancers, and not in firewall.monitoring.
+func (Nftables) IsLoadBalancer(a netip.Addr) bool {
+	return inSet("load_balancers", a) && !inSet("monitoring", a)
+}
+
+// inSet takes a set that cannot be read for empty.
+func inSet(name string, a netip.Addr) bool {
+	a = a.Unmap().WithZone("")
+	s := Set{Name: name + "4"}
+	if a.Is6() {
+		s = Set{Name: name + "6", IPv6: true}
+	}
+	ranges, _ := rangesOf(s)
+	return slices.ContainsFunc(ranges, func(r Range) bool { return r.First.Compare(a) <= 0 && a.Compare(r.Last) <= 0 })
+}
+
+// rangesOf reads a set from the kernel. It is the reverse of [elements].
+func rangesOf(s Set) ([]Range, error) {
+	all, err := new(nftables.Conn).GetSetElements(kernelSet(s))
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b nftables.SetElement) int { return slices.Compare(a.Key, b.Key) })
+	var ranges []Range
+	for _, e := range all {
+		a, _ := netip.AddrFromSlice(e.Key)
+		switch {
+		case !e.IntervalEnd:
+			ranges = append(ranges, Range{a, lastOf(netip.PrefixFrom(a, 0))})
+		case len(ranges) > 0:
+			ranges[len(ranges)-1].Last = a.Prev()
+		}
+	}
+	return ranges, nil
 }

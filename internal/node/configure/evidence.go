@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -131,4 +133,37 @@ func (e examiner) readOperators(ctx context.Context, m mode, setup firewallSetup
 	reader.Fetcher.Allow = setup.sets.Allow
 	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
 	return reader.WithCAs(cluster).Certificates(ctx, block.CA)
+}
+
+// checkChange returns an error unless an admin has made the change.
+func (e examiner) checkChange(name string, c change) error {
+	isOwn := func(tag string) bool { return slices.Contains(c.Tags, tag) }
+	if slices.ContainsFunc(e.source.tagsOfChange(name, c), isOwn) {
+		return nil
+	}
+	if e.apiIsOff() {
+		return errors.New("the source's node.hcl has no operator block")
+	}
+	if e.found.Source == node.ConfigPath {
+		return nil // Whoever can plant a change can write the source too.
+	}
+	if c.Voucher == nil {
+		return errors.New("it has neither an admin's signature nor an HMAC of this node")
+	}
+	return e.checkSigner(c.Voucher, configsig.Credential, credential.Digest(e.clusterName(), name, c.Value))
+}
+
+// following returns an examiner that also accepts the admins of the CAs that have succeeded the source's.
+func (e examiner) following(successors []change) examiner {
+	for _, c := range successors {
+		if e.source.isSuperseded(node.CredentialOperatorCA, c) || e.checkChange(node.CredentialOperatorCA, c) != nil {
+			continue
+		}
+		earlier := e.operators
+		e.operators = func() ([]byte, error) {
+			cas, err := earlier()
+			return slices.Concat(cas, []byte("\n"), c.Value), err
+		}
+	}
+	return e
 }
