@@ -35,9 +35,6 @@ type kept struct {
 
 var keptFormat = stored.Format[kept]{Schema: "strongroom.kept-config/v1", Identity: []string{"content"}}
 
-// errMayWithdrawAccess means that neither file is safe: the kept one may be planted, and the source's may grant too much.
-var errMayWithdrawAccess = errors.New("release 0.3.0 may have kept it, and the source's node.hcl would undo its changes")
-
 // readKept returns nil if there is no file, or with an error.
 func readKept(root string) (*kept, error) {
 	content, err := text.ReadFileUpTo(filepath.Join(root, node.KeptConfigPath), maxJSON)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -20,21 +19,6 @@ func (e examiner) grantsNothing(k kept) bool {
 	}
 	isLifted := func(serial string) bool { return !slices.Contains(other.Operator.Revoked, serial) }
 	return !slices.ContainsFunc(base.Operator.Revoked, isLifted) && grantsNoMore(other, base)
-}
-
-// mayWithdrawAccess reports whether an admin may have sent the file to a release that kept no evidence, in order to take
-// away something that the source's file grants. Revocations do not count, because they are held in any case.
-func (e examiner) mayWithdrawAccess(k kept) bool {
-	_, attached := configsig.Detach(k.Content)
-	claimsEvidence := len(k.Tags) > 0 || k.Voucher != nil || attached != nil
-	if !k.Sent || claimsEvidence {
-		return false
-	}
-	base, other, valid := e.parseBoth(k)
-	if !valid || base.Operator == nil { // Without the operator's API, nobody can have sent a file.
-		return false
-	}
-	return other.Operator == nil || !grantsNoMore(base, other)
 }
 
 func (e examiner) parseBoth(k kept) (ofSource, ofKept *node.Config, valid bool) {
