@@ -91,8 +91,8 @@ const zonePath = "/var/lib/hostcheck/zone"
 
 // setZone gives Vault Enterprise the zone of the cloud as its redundancy zone, unless the server block sets one.
 //
-// With zones, autopilot keeps only one voter in each. The default therefore requires a server block, which no node.hcl
-// of an earlier release contains: an upgrade alone changes no voter.
+// With zones, autopilot keeps only one voter in each. The default therefore requires a server block, so that an
+// upgrade alone changes no voter of a cluster without one.
 func (r *run) setZone(ctx context.Context) error {
 	const key = "autopilot_redundancy_zone"
 	top := r.config.Server.Top()

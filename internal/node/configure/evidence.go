@@ -54,13 +54,7 @@ func (e examiner) checkVoucher(k kept) error {
 	if e.apiIsOff() {
 		return errors.New("the source's node.hcl has no operator block")
 	}
-	v := k.Voucher
-	purpose := k.purpose()
-	signed := k.Content
-	if v == nil {
-		purpose = configsig.Sent
-		signed, v = configsig.Detach(k.Content)
-	}
+	v, purpose, signed := k.vouched()
 	if v == nil {
 		return errors.New("it has neither an operator's signature nor an HMAC of this node")
 	}

@@ -23,7 +23,7 @@ import (
 // controls the source always has the last word.
 //
 // Its partition is not encrypted. So the file counts only with evidence that somebody who can write to the disk cannot
-// make: a tag or a voucher. A file of an earlier release has neither.
+// make: a tag or a voucher. See migrate_kept.go for a file with neither.
 type kept struct {
 	Content []byte `json:"content"`
 	Instead string `json:"instead_of"` // the digest of the source's node.hcl

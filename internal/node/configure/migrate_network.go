@@ -17,6 +17,14 @@ import (
 // appears in them later does not move it to DHCP.
 const dataUsedPath = "/var/lib/hostcheck/network-data-used"
 
+// adapt returns the network for a platform's data. complete means that all the data could be converted.
+func (nw network) adapt(ctx context.Context, data *cloud.Network, complete bool) node.AdaptedNetwork {
+	if nw.ofEarlierRelease() {
+		return nw.adaptAsEarlier(ctx, data, complete)
+	}
+	return node.AdaptNetwork(data.Network)
+}
+
 // ofEarlierRelease reports whether the node was created by a release that did not adapt a platform's network data.
 func (nw network) ofEarlierRelease() bool {
 	if _, err := os.Stat(filepath.Join(nw.root, dhcpIdentityPath)); err != nil {
@@ -25,8 +33,7 @@ func (nw network) ofEarlierRelease() bool {
 	return nw.dhcpIdentity() == identityEarlier
 }
 
-// adaptAsEarlier keeps the addresses and routes by which the members know such a node. complete means that all the
-// data could be converted.
+// adaptAsEarlier keeps the addresses and routes by which the members know such a node.
 func (nw network) adaptAsEarlier(ctx context.Context, data *cloud.Network, complete bool) node.AdaptedNetwork {
 	node.RankRoutesAsEarlier(&data.Network)
 	if _, err := os.Stat(filepath.Join(nw.root, dataUsedPath)); err != nil {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -18,7 +19,7 @@ func staticPort(keys string) seedFiles {
 func upgradedWithSeed(t *testing.T, files seedFiles) configure.Options {
 	t.Helper()
 	o := withSeed(t, files, 2)
-	put(t, o.Root, configure.NodeIDPath, "id")
+	put(t, o.Root, configure.NodeIDPath, string(surface.Data(t, "14af6f49/reloaded/state/node-id")))
 	return o
 }
 

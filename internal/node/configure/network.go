@@ -75,7 +75,7 @@ func PrepareNetwork(ctx context.Context, o Options) error {
 // apply makes the network block effective if [PrepareNetwork] could not read it, and waits for the interfaces.
 func (nw network) apply(ctx context.Context, block *netconf.Network, document source.Document) error {
 	if nw.interfaces == nil {
-		return nil // package preflight refuses a block
+		return nil // package validate refuses a block
 	}
 	state, err := netconf.ReadState(nw.root)
 	if err != nil {

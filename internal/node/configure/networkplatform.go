@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/cloud"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // usePlatform puts the usable part of a platform's network data into the state, and the reasons for the rest. data may
@@ -23,12 +22,7 @@ func (nw network) usePlatform(ctx context.Context, state *netconf.State, source 
 		lost = strings.Split(reasons, "\n")
 	}
 	if data != nil {
-		var adapted node.AdaptedNetwork
-		if nw.ofEarlierRelease() {
-			adapted = nw.adaptAsEarlier(ctx, data, unconverted == nil)
-		} else {
-			adapted = node.AdaptNetwork(data.Network)
-		}
+		adapted := nw.adapt(ctx, data, unconverted == nil)
 		state.Platform = &adapted.Network
 		portNotes := state.Platform.FindPorts(nw.linksWithDrivers())
 		state.Notes = abridge(slices.Concat(portNotes, adapted.Notes, data.Notices))

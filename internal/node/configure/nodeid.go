@@ -167,7 +167,7 @@ func newUUID(random io.Reader) (string, error) {
 }
 
 // clusterPath contains the node id and the name of the cluster for which the node was last configured. The node needs
-// it on a boot that has no usable node.hcl. Nodes of earlier releases lack the file.
+// it on a boot that has no usable node.hcl. The file may be missing.
 const clusterPath = "/var/lib/hostcheck/cluster-name"
 
 // recordedCluster returns the cluster's name, or "". The record ends with its node id, and thus with a reset.
