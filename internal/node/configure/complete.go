@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -120,8 +119,7 @@ func (r *run) setZone(ctx context.Context) error {
 
 // cloudZone uses the stored zone while the metadata service is away, so that a member neither stops nor changes its zone.
 func cloudZone(ctx context.Context, log *slog.Logger, root string, read func(context.Context) (string, error)) string {
-	path := filepath.Join(root, zonePath)
-	content, _ := text.ReadFile(path) // missing on the first boot
+	content, _ := text.ReadFile(filepath.Join(root, zonePath)) // missing on the first boot
 	stored := strings.TrimSpace(string(content))
 	if !cloud.IsZone(stored) {
 		stored = ""
@@ -132,10 +130,7 @@ func cloudZone(ctx context.Context, log *slog.Logger, root string, read func(con
 		return stored
 	}
 	if zone != stored {
-		if err = os.MkdirAll(filepath.Dir(path), 0o755); err == nil {
-			err = atomicfile.WriteFile(path, []byte(zone+"\n"), 0o644)
-		}
-		if err != nil {
+		if err := writeWithParents(root, zonePath, []byte(zone+"\n"), 0o644); err != nil {
 			log.WarnContext(ctx, "cannot store the zone", "error", err)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"os"
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -33,13 +32,9 @@ func (r *run) writeDestinations(ctx context.Context) error {
 	for i, d := range list.Destinations {
 		list.Destinations[i].CA = string(localCertificates(ctx, r.opts.reader(), d.CAFrom))
 	}
-	path := filepath.Join(r.opts.Root, node.DestinationsPath)
 	content, err := json.Marshal(list)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o755)
-	}
-	if err == nil {
-		err = atomicfile.WriteFile(path, content, 0o644)
+		err = writeWithParents(r.opts.Root, node.DestinationsPath, content, 0o644)
 	}
 	if err != nil {
 		r.opts.Log.WarnContext(ctx, "cannot record the destinations of node.hcl", "error", err)

@@ -78,6 +78,15 @@ func (o owner) file(path string, content []byte) error {
 	return nil
 }
 
+// writeWithParents writes a file, and first creates the directories above it, which everybody can read.
+func writeWithParents(root, path string, content []byte, mode fs.FileMode, options ...atomicfile.Option) error {
+	path = filepath.Join(root, path)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(path, content, mode, options...)
+}
+
 func exists(root, path string) bool {
 	_, err := os.Lstat(filepath.Join(root, path))
 	return err == nil

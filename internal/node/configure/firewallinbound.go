@@ -86,14 +86,6 @@ func apiPeerSets(peers []netip.Prefix) []firewall.Set {
 	return sets
 }
 
-func singles(addresses []netip.Addr) []netip.Prefix {
-	var prefixes []netip.Prefix
-	for _, a := range addresses {
-		prefixes = append(prefixes, netip.PrefixFrom(a, a.BitLen()))
-	}
-	return prefixes
-}
-
 // withoutEgress leaves out the sets to which configure adds a server during a download.
 func withoutEgress(sets []firewall.Set) []firewall.Set {
 	return slices.DeleteFunc(slices.Clone(sets), func(s firewall.Set) bool { return strings.HasPrefix(s.Name, "egress") })
@@ -161,4 +153,12 @@ func (f firewallSetup) applyInbound(config *node.Config) error {
 		return fmt.Errorf("cannot update the firewall sets: %w", err)
 	}
 	return nil
+}
+
+func singles(addresses []netip.Addr) []netip.Prefix {
+	var prefixes []netip.Prefix
+	for _, a := range addresses {
+		prefixes = append(prefixes, netip.PrefixFrom(a, a.BitLen()))
+	}
+	return prefixes
 }

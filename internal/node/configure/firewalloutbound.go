@@ -56,10 +56,9 @@ func (f firewallSetup) writePlan(port uint16, rules []node.EgressRule) error {
 			plan.Names[r.Name] = append(plan.Names[r.Name], r.Port)
 		}
 	}
-	path := filepath.Join(f.root, outbound.PlanPath)
 	content, err := json.Marshal(plan)
-	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755)); err == nil {
-		err = atomicfile.WriteFile(path, content, 0o644)
+	if err == nil {
+		err = writeWithParents(f.root, outbound.PlanPath, content, 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", outbound.PlanPath, err)

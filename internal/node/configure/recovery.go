@@ -158,15 +158,10 @@ func (d keyDelivery) deliver(ctx context.Context, place, name string, sealed []b
 
 // store writes the encrypted key to the node itself.
 func (d keyDelivery) store(where string, sealed []byte) error {
-	file := filepath.Join(d.root, where)
-	err := os.MkdirAll(filepath.Dir(file), 0o755)
-	if err == nil {
-		err = atomicfile.WriteFile(file, sealed, 0o644, atomicfile.Durable)
-	}
-	if err != nil {
+	if err := writeWithParents(d.root, where, sealed, 0o644, atomicfile.Durable); err != nil {
 		return fmt.Errorf("cannot store the recovery key: %w", err)
 	}
-	stored, err := text.ReadFile(file)
+	stored, err := text.ReadFile(filepath.Join(d.root, where))
 	if err == nil && !bytes.Equal(stored, sealed) {
 		err = errors.New("the content has changed")
 	}

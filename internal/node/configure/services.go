@@ -117,11 +117,11 @@ func (f serviceFiles) writeSettings(group owner, files map[string]reference.Secr
 const logsDirectory = "/run/hostcheck/logs"
 
 // writeLogs replaces the files of strongroom-ship.service.
-func (f serviceFiles) writeLogs(root owner, logs *node.Logs, ca []byte) error {
+func (f serviceFiles) writeLogs(group owner, logs *node.Logs, ca []byte) error {
 	if logs == nil {
 		return os.RemoveAll(filepath.Join(f.root, logsDirectory))
 	}
-	return root.fileset(filepath.Join(f.root, logsDirectory), 0o700, 0o600, logsFiles(logs, ca))
+	return group.fileset(filepath.Join(f.root, logsDirectory), 0o700, 0o600, logsFiles(logs, ca))
 }
 
 func logsFiles(logs *node.Logs, ca []byte) map[string][]byte {
@@ -151,8 +151,9 @@ func (f serviceFiles) writeCollector() error {
 // writeFingerprint records the server's configuration and the secrets of its seal. A signal reloads the other files.
 func (f serviceFiles) writeFingerprint() error {
 	files := []string{filepath.Join(f.root, f.product.Config)}
-	for _, name := range namesIn(filepath.Join(f.root, render.SealDirectory(f.product))) {
-		files = append(files, filepath.Join(filepath.Join(f.root, render.SealDirectory(f.product)), name))
+	seal := filepath.Join(f.root, render.SealDirectory(f.product))
+	for _, name := range namesIn(seal) {
+		files = append(files, filepath.Join(seal, name))
 	}
 	sum := sha256.New()
 	for _, file := range files {
@@ -169,12 +170,7 @@ func (f serviceFiles) writeFingerprint() error {
 const documentPath = "/run/hostcheck/node.hcl"
 
 func writeDocument(root string, d source.Document) error {
-	path := filepath.Join(root, documentPath)
-	err := os.MkdirAll(filepath.Dir(path), 0o755)
-	if err == nil {
-		err = atomicfile.WriteFile(path, d.Content, 0o600)
-	}
-	if err != nil {
+	if err := writeWithParents(root, documentPath, d.Content, 0o600); err != nil {
 		return fmt.Errorf("cannot write %s: %w", documentPath, err)
 	}
 	return nil
@@ -197,12 +193,7 @@ func writeIdentity(root string, id node.Identity) error {
 	if len(content) >= node.MaxIdentity {
 		return hints.With(fmt.Errorf("node.hcl and its CA certificates are %d bytes, the maximum is %d", len(content), node.MaxIdentity), "refer to fewer CA certificates")
 	}
-	path := filepath.Join(root, node.IdentityPath)
-	err = os.MkdirAll(filepath.Dir(path), 0o755)
-	if err == nil {
-		err = atomicfile.WriteFile(path, append(content, '\n'), 0o600)
-	}
-	if err != nil {
+	if err := writeWithParents(root, node.IdentityPath, append(content, '\n'), 0o600); err != nil {
 		return fmt.Errorf("cannot write %s: %w", node.IdentityPath, err)
 	}
 	if err := id.AuditTrail().Write(root); err != nil {

@@ -121,17 +121,12 @@ func portElements(ports []uint16) []nftables.SetElement {
 // The baked ruleset allows DNS, NTP and the metadata service. The server of node.hcl is the only other one that a node needs before it has its
 // node.hcl, so it is allowed for the time of the request.
 func (n Nftables) Allow(addresses []netip.Addr) (restore func() error, err error) {
-	conn, err := nftables.New()
-	if err != nil {
-		return nil, fmt.Errorf("cannot open netlink: %w", err)
-	}
-	before := []Set{{Name: "egress4"}, {Name: "egress6", IPv6: true}}
+	before := Pair("egress", nil)
 	for i := range before {
-		elements, err := conn.GetSetElements(kernelSet(before[i]))
+		before[i].Ranges, err = rangesOf(before[i])
 		if err != nil {
 			return nil, explainNetlink(err)
 		}
-		before[i].Ranges = ranges(elements)
 	}
 	if err := n.Replace(withAddresses(before, addresses)); err != nil {
 		return nil, err
@@ -210,8 +205,7 @@ func (n Nftables) Fence(addresses []netip.Addr) error {
 		a = a.Unmap()
 		hosts = append(hosts, netip.PrefixFrom(a, a.BitLen()))
 	}
-	v4, v6 := merge(hosts)
-	wanted := []Set{{Name: leftOutSet + "4", Ranges: v4}, {Name: leftOutSet + "6", IPv6: true, Ranges: v6}}
+	wanted := Pair(leftOutSet, hosts)
 	for _, s := range wanted {
 		present, err := rangesOf(s)
 		if err != nil || !slices.Equal(present, s.Ranges) {
@@ -241,26 +235,12 @@ func inSet(name string, a netip.Addr) bool {
 	if a.Is6() {
 		s = Set{Name: name + "6", IPv6: true}
 	}
-	ranges, _ := rangesOf(s)
-	return slices.ContainsFunc(ranges, func(r Range) bool { return r.First.Compare(a) <= 0 && a.Compare(r.Last) <= 0 })
+	present, _ := rangesOf(s)
+	return slices.ContainsFunc(present, func(r Range) bool { return r.First.Compare(a) <= 0 && a.Compare(r.Last) <= 0 })
 }
 
-// rangesOf reads a set from the kernel. It is the reverse of [elements].
+// rangesOf reads a set from the kernel.
 func rangesOf(s Set) ([]Range, error) {
-	all, err := new(nftables.Conn).GetSetElements(kernelSet(s))
-	if err != nil {
-		return nil, err
-	}
-	slices.SortFunc(all, func(a, b nftables.SetElement) int { return slices.Compare(a.Key, b.Key) })
-	var ranges []Range
-	for _, e := range all {
-		a, _ := netip.AddrFromSlice(e.Key)
-		switch {
-		case !e.IntervalEnd:
-			ranges = append(ranges, Range{a, lastOf(netip.PrefixFrom(a, 0))})
-		case len(ranges) > 0:
-			ranges[len(ranges)-1].Last = a.Prev()
-		}
-	}
-	return ranges, nil
+	elements, err := new(nftables.Conn).GetSetElements(kernelSet(s))
+	return ranges(elements), err
 }
