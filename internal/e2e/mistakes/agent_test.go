@@ -20,7 +20,6 @@ import (
 
 const agentPort = "9810"
 
-func (*boot) CanFence() bool         { return true }
 func (*boot) IsPeer(netip.Addr) bool { return true }
 
 func (b *boot) Fence(addresses []netip.Addr) error {

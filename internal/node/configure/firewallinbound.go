@@ -76,7 +76,7 @@ func (f firewallSetup) inboundSets(config *node.Config) []firewall.Set {
 	return slices.Concat(firewall.Sets(config.Firewall), f.listenerSets(config))
 }
 
-// apiPeerSets contain those of cluster_peers that may reach the server's API. The ruleset of a release before 0.6.0 lacks
+// apiPeerSets contain those of cluster_peers that may reach the server's API. The ruleset of 0.5.0 lacks
 // them, and admits all peers.
 func apiPeerSets(peers []netip.Prefix) []firewall.Set {
 	sets := firewall.Pair("api_peers", peers)

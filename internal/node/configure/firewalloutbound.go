@@ -31,24 +31,20 @@ func (f firewallSetup) applyOutbound(ctx context.Context, config *node.Config, r
 		f.awaitResolver(ctx, false)
 		return errors.Join(f.sets.Replace(firewall.OutboundSets(nil, false)), f.applyProxy(ctx, config, restored))
 	}
-	port := f.baked.ResolverPort()
-	if port == 0 {
-		return nil // package preflight refuses the file
-	}
 	rules := config.EgressRules(apiZone(config, f.zone))
 	if err := f.sets.Replace(firewall.OutboundSets(rules, true)); err != nil {
 		return fmt.Errorf("cannot update the firewall sets: %w", err)
 	}
-	if err := f.writePlan(port, rules); err != nil {
+	if err := f.writePlan(rules); err != nil {
 		return err
 	}
 	f.awaitResolver(ctx, true)
 	return f.applyProxy(ctx, config, restored)
 }
 
-func (f firewallSetup) writePlan(port uint16, rules []node.EgressRule) error {
+func (f firewallSetup) writePlan(rules []node.EgressRule) error {
 	plan := outbound.Plan{
-		Port: port, Names: map[string][]uint16{},
+		Port: f.baked.ResolverPort(), Names: map[string][]uint16{},
 		MetadataAccounts: accounts(f.root, "root", f.account), TimeAccounts: accounts(f.root, "_chrony", "chrony"),
 	}
 	for _, r := range rules {

@@ -37,7 +37,7 @@ type operatorAPI struct {
 	root           string
 	log            *slog.Logger
 	image          node.Image
-	port           int // 0: the image lacks the API
+	port           int
 	sets           firewall.Firewall
 	reader         reference.Reader
 	revocations    revocations
@@ -58,7 +58,7 @@ func (a operatorAPI) rescue(ctx context.Context, content []byte) error {
 	if block != nil {
 		return a.apply(ctx, block, clusterCA)
 	}
-	if last, ok := lastOperator(a.root); ok && a.port != 0 {
+	if last, ok := lastOperator(a.root); ok {
 		a.log.WarnContext(ctx, "the operator's API runs with the last good operator block")
 		return a.start(ctx, last)
 	}
@@ -69,9 +69,6 @@ func (a operatorAPI) rescue(ctx context.Context, content []byte) error {
 func (a operatorAPI) apply(ctx context.Context, block *node.Operator, clusterCA node.Reference) error {
 	if block == nil {
 		return a.stop()
-	}
-	if a.port == 0 {
-		return nil // package preflight refuses the block
 	}
 	limited, cancel := context.WithTimeout(ctx, operatorTimeout)
 	defer cancel()

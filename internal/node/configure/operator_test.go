@@ -164,7 +164,6 @@ func TestOperatorAPIIsOffWithoutItsBlock(t *testing.T) {
 
 func TestOperatorBlockIsRefused(t *testing.T) {
 	for want, spoil := range map[string]func(*operated){
-		"a release without the operator's API": func(m *operated) { m.Baked.OperatorPort = 0 },
 		"is the cluster's CA": func(m *operated) {
 			m.provide(node.CredentialOperatorCA, string(m.operators.PEM)+string(m.cluster.PEM))
 		},

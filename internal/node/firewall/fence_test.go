@@ -20,9 +20,6 @@ func TestFenceAndPeersInTheKernel(t *testing.T) {
 	nft := func(command string) string { return string(must.Get(exec.Command("nft", command).Output())) }
 	var kernel firewall.Nftables
 	nft("table inet strongroom {\n" + firewalltest.Declarations() + "}")
-	if kernel.CanFence() {
-		t.Error("the ruleset of an earlier release can fence")
-	}
 	nft("add set inet strongroom left_out4 { type ipv4_addr; flags interval; }")
 	nft("add set inet strongroom left_out6 { type ipv6_addr; flags interval; }")
 

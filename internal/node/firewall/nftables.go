@@ -191,12 +191,6 @@ func highest(a netip.Addr) netip.Addr { return lastOf(netip.PrefixFrom(a, 0)) }
 // leftOutSet contains the addresses that may not connect to the Raft port. node.hcl does not fill it.
 const leftOutSet = "left_out"
 
-// CanFence reports whether the ruleset has the set for [Nftables.Fence]. Those of earlier releases do not.
-func (Nftables) CanFence() bool {
-	_, err := new(nftables.Conn).GetSetByName(table, leftOutSet+"4")
-	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission)
-}
-
 // Fence closes the Raft port to exactly these addresses. It leaves sets alone that are right, because the agent verifies
 // the host after each change.
 func (n Nftables) Fence(addresses []netip.Addr) error {
@@ -220,7 +214,7 @@ func (Nftables) IsPeer(a netip.Addr) bool { return inSet("cluster_peers", a) }
 
 // IsOnlyPeer reports whether an address reaches the agent's port only because it is in firewall.cluster_peers.
 func (n Nftables) IsOnlyPeer(a netip.Addr) bool {
-	return !inSet("monitoring", a) && !inSet("load_balancers", a) && n.IsPeer(a) && n.CanFence()
+	return !inSet("monitoring", a) && !inSet("load_balancers", a) && n.IsPeer(a)
 }
 
 // IsLoadBalancer reports whether an address is in firewall.load_balancers, and not in firewall.monitoring.

@@ -22,8 +22,6 @@ import (
 
 // Firewall keeps the members that a recovery has left out away from the server.
 type Firewall interface {
-	// CanFence is false on a host of an earlier release, which does not reach the other agents either.
-	CanFence() bool
 	// Fence closes the Raft port to exactly these addresses.
 	Fence([]netip.Addr) error
 	// IsPeer reports whether an address may be that of a member.
@@ -108,10 +106,6 @@ func (n *Node) HoldIfLeftOut(ctx context.Context) (bool, error) {
 func (n *Node) isLeftOut(ctx context.Context, j *cluster.Joiner) (bool, error) {
 	own := ownPeer(j)
 	data, unreadable := n.inspect(ctx)
-	if !n.Firewall.CanFence() {
-		unlisted, err := isUnlisted(ctx, j, data, nil)
-		return unlisted, errors.Join(unreadable, err)
-	}
 	// The port is closed first, so that it does not depend on any answer. The second call reports a failure.
 	known, _ := n.learn(ctx, n.earlierRecord(own.ID, data), own)
 

@@ -77,9 +77,6 @@ func (w *RecoveryWatch) search(ctx context.Context) bool {
 	if time.Since(w.searched) < searchInterval {
 		return true
 	}
-	if !w.Node.Firewall.CanFence() {
-		return false
-	}
 	j, unconfigured := w.Node.Joiner()
 	if unconfigured != nil {
 		return false
