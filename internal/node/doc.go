@@ -14,6 +14,7 @@
 //	reference  reads the secrets and certificates that node.hcl refers to
 //	issue      gets the node's certificate from an issuer
 //	configure  writes what node.hcl becomes; nothing else writes what the services read
+//	firewall   fills and reads the sets of the nftables ruleset
 //	datadisk   finds and prepares the data disk
 //	install    writes the image to the disk of a machine that boots over the network
 package node

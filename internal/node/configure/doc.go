@@ -27,11 +27,17 @@
 //	trialRun           trial*.go          what a reload must not break, and the copy to which it returns
 //	network            network*.go        interfaces, routes and time servers
 //	firewallSetup      firewall*.go       the firewall's sets, the resolver and the proxy
-//	operatorAPI        operator*.go       the API's settings, its key, and revocations
+//	operatorAPI        operator.go        the API's settings and its key
+//	revocations        revocations.go     the operators' certificates that stay revoked after a failed reload
 //	inputReader        inputs.go          the secrets and certificates to which node.hcl refers
-//	nodeCertificate    certificate*.go    the node's certificate, from a reference or an issuer
+//	nodeCertificate    certificate.go     the node's certificate, from a reference or an issuer
+//	ownIssuer          ownissuer.go       the same, if the cluster is its own issuer; enrolment.go stores its keys
 //	clientListener     clientlistener.go  the certificate of the listener for clients
 //	nodeIDFiles        nodeid.go          the node id, and the machine to which it belongs
 //	serviceFiles       services.go        the files that the server, the agent and the log shipper read
+//	renewer            renew.go           the replacement of those files while the services run
 //	lister             expiry*.go         the list of what expires
+//
+// The steps themselves are in run.go, certificatechecks.go, complete.go (what only this machine can add to node.hcl) and
+// diagnosis.go (what explains a failure). The files migrate_*.go read what old releases have stored.
 package configure

@@ -28,7 +28,7 @@ const (
 	postpone                  // the run goes on, and ends at reportPostponed
 )
 
-// steps is the order of every [Run].
+// steps is the order of every [Run]. [run.informAgent] follows the last step that has run.
 var steps = []struct {
 	do        func(*run, context.Context) error
 	modes     mode
@@ -74,17 +74,17 @@ var steps = []struct {
 	{(*run).identify, everyRun, stop},
 	{(*run).warnClients, everyRun, stop},
 
-	// Write the result. The server does not start without its configuration, so it never starts after an earlier failure.
+	// Write the result. It comes last, because the server does not start without its configuration.
 	{(*run).writeFiles, everyRun, stop},
 	{(*run).writeFingerprint, booting | trying, stop}, // A reload learns from it whether the server must restart.
 	{(*run).restoreFingerprint, returning, stop},
 	{(*run).recordCluster, everyRun, stop},
-	{(*run).forgetPrevious, returning, stop}, // Until now, a failed return could be repeated.
+	{(*run).forgetPrevious, returning, stop}, // A return that fails earlier still needs the copy.
 }
 
 // Run configures the node. It is idempotent.
 func Run(ctx context.Context, o Options) (*node.Identity, error) {
-	// These are published even if the node cannot tell its mode.
+	// The expected measurements are published even if the node cannot determine its mode.
 	if err := writeMeasurements(o.Root, o.reader()); err != nil {
 		return nil, err
 	}
