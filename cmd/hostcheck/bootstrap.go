@@ -127,7 +127,7 @@ func firstStart(ctx context.Context) error {
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
 		InitPath: node.OwnInitPath, Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
 	}
-	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil && own.servesHolders {
+	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil {
 		options.Kept = keyshares.Kept("/")
 		options.ReadKeys = readKeys
 	}

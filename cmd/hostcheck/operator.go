@@ -93,10 +93,8 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 	e.ExportOperator(operator.CountersPath)
 	addr := own.serverAddr()
 	e.ExportServerState(func() telemetry.ServerState { return nodestatus.ServerState(ctx, "/", addr) })
-	keys := nodestatus.NewKeyWatch("/", addr, own.server.Database(), own.requiredKeys, log)
-	if own.servesHolders {
-		e.ExportTear(keys.Last)
-	}
+	keys := nodestatus.NewKeyWatch("/", addr, own.server.Database(), requiredKeys, log)
+	e.ExportTear(keys.Last)
 	e.ExportRecovery(func() map[string]time.Time { return nodestatus.RecoveryEvidence("/", keys.Required()) })
 	go keys.Run(ctx)
 	seal := &nodestatus.SealChecker{Root: "/", ServerAddr: addr, Token: token.Reveal, Unchanged: token.Unchanged, Log: log}

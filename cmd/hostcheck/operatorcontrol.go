@@ -27,9 +27,7 @@ func changeCommands() []*cobra.Command {
 		n := nodeToChange(log)
 		handlers := n.Handlers()
 		handlers[operator.SetClock] = change.SetClock(systemClock(), n.Units.Run)
-		if thisNode(log).servesHolders {
-			maps.Copy(handlers, nodeOfHolders(n).Handlers())
-		}
+		maps.Copy(handlers, nodeOfHolders(n).Handlers())
 		return handlers
 	})
 	return []*cobra.Command{

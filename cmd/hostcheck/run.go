@@ -24,7 +24,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/watch"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -125,7 +124,7 @@ func runAgent(ctx context.Context) error {
 		},
 		Watch:         func(ctx context.Context, l watch.Listener) { watch.Run(ctx, ignored, paths, l, log) },
 		Root:          "/",
-		Tear:          own.readTear,
+		Tear:          readTear,
 		Member:        member,
 		Session:       session,
 		Identity:      node.IdentityPath,
@@ -192,8 +191,6 @@ type baked struct {
 	shipsLogs          bool
 	serverDigest       bool           // the digest of the server's program is checked
 	metadataEgress     []netip.Prefix // addresses of the cloud's metadata service that the firewall allows
-	// servesHolders is false on a host of an earlier release, whose AppArmor profiles forbid the files for key holders.
-	servesHolders bool
 }
 
 // discover finds the members of the cluster through the API of the cloud that this machine runs in.
@@ -210,12 +207,11 @@ func (b baked) metadata(log *slog.Logger) *cloud.Machine {
 // thisNode reads the parameters from the host's baseline. If that fails, the gate keeps the server down anyway; the agent logs it and
 // serves on the default port, so that the reason can be read from outside.
 func thisNode(log *slog.Logger) baked {
-	own := baked{server: server.Products[0], apiPort: agent.DefaultAPIPort, agentPort: agent.DefaultPort, servesHolders: true}
+	own := baked{server: server.Products[0], apiPort: agent.DefaultAPIPort, agentPort: agent.DefaultPort}
 	profile, err := bakedProfile()
 	if err == nil {
 		own.apiPort = cmp.Or(profile.Parameters["api_port"], own.apiPort)
 		own.agentPort = cmp.Or(profile.Parameters["agent_port"], own.agentPort)
-		own.servesHolders = feature.OfBaseline(profile.Parameters).Has(feature.KeyHolders)
 		own.serverDigest = profile.Parameters["server_sha256"] != ""
 		var product server.Product
 		if product, err = server.Find(profile.Server); err == nil {

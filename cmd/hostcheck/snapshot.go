@@ -159,7 +159,7 @@ func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logg
 		Source: source, Recipients: c.Recipients, Every: c.Every,
 		Retention:   snapshot.Retention{For: c.KeepFor, Least: c.KeepLeast, Most: c.KeepMost},
 		ClusterName: id.ClusterName, NodeID: id.NodeID, Server: own.server.ID, Now: time.Now, Log: log,
-		Audit: render.DeclaredAudit(own.server, id.Audit), Tear: own.readTear, Escrow: agent.OwnEscrow(os.Getenv("CREDENTIALS_DIRECTORY")),
+		Audit: render.DeclaredAudit(own.server, id.Audit), Tear: readTear, Escrow: agent.OwnEscrow(os.Getenv("CREDENTIALS_DIRECTORY")),
 	}}
 	taker.Progress = func(r snapshot.Result) {
 		if err := snapshot.WriteResult(snapshot.ResultPath, r); err != nil {

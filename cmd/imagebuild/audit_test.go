@@ -40,13 +40,11 @@ func TestCommandsReadTheAuditDevicesOfNodeHCL(t *testing.T) {
 
 func TestNamesOfAuditDevices(t *testing.T) {
 	manifest := openBaoManifest(t)
-	earlier := manifestWith(t, func(p map[string]string) { delete(p, "alias_series") })
 	for _, c := range []struct{ image, blocks, want string }{
 		{manifest, `audit "file" { name = "disk/" }`, `audit "file" "disk" {`},
 		{manifest, `audit "file" { name = "a.b" }`, "invalid name"},
 		{manifest, `audit "file" { name = "syslog" }`, "belongs to another audit device"},
 		{manifest, `audit "file" { name = "a" }` + "\n" + `audit "syslog" { name = "a" }`, "belongs to another audit device"},
-		{earlier, `audit "file" { name = "disk" }`, "does not know the key audit.file.name"},
 	} {
 		_, out, stderr := cli("node", "check", "--image", c.image, writeTemporary(t, "node.hcl", checkedNode+c.blocks))
 		if !strings.Contains(out+stderr, c.want) {

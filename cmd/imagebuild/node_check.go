@@ -87,7 +87,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image validate.Image, err err
 			return image, err
 		}
 		image.Parameters, image.Assumed = b.Profile.Parameters, !c.Flags().Changed("set")
-		image.StatedLevel = feature.Current
+		image.Level = feature.Current
 		image.Platform = b.Profile.Platform
 		image.Installed = b.Profile.Layout == distribution.Installed
 		image.SinkVolume = validate.SinkVolumeIn(b.Controls)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
@@ -41,6 +42,7 @@ func manifestWith(t *testing.T, change func(parameters map[string]string)) strin
 	change(baseline.Profile.Parameters)
 	manifest, _ := json.Marshal(map[string]any{
 		"schema": image.ManifestSchema, "root_hash": "ab", "profile": "vault/vm", "parameters": baseline.Profile.Parameters,
+		"feature_level": feature.Current,
 	})
 	return filepath.Dir(writeTemporary(t, image.ManifestName, string(manifest)))
 }
@@ -49,7 +51,6 @@ func TestNodeCheck(t *testing.T) {
 	const lease, logs = "server {\n  max_lease_ttl = \"768h\"\n}\n", "logs {\n  receiver = \"https://10.1.3.4:19532\"\n}\n"
 	plain := manifestWith(t, func(map[string]string) {})
 	long := manifestWith(t, func(p map[string]string) { p["max_lease_ttl"] = "768h" })
-	old := manifestWith(t, func(p map[string]string) { delete(p, "extra_server_settings") })
 	edited := func(from, to string) string { return strings.Replace(checkedNode, from, to, 1) }
 	for name, c := range map[string]struct {
 		content, flags string
@@ -74,7 +75,6 @@ func TestNodeCheck(t *testing.T) {
 		"a bound of --set":         {checkedNode + lease, "--set max_lease_ttl=48h", 1, "", "node.hcl:10: "},
 		"logs without an image":    {checkedNode + logs, "", 0, "listener", "notice: "},
 		"logs that are not baked":  {checkedNode + logs, "--image " + plain, 1, "", "without log shipping"},
-		"an older image":           {checkedNode + "server {\n}\n", "--image " + old, 1, "", "does not know the server block"},
 		"an image and parameters":  {checkedNode, "--set a=b --image " + plain, 64, "", "--image already"},
 	} {
 		code, out, errs := cli(append([]string{"node", "check", writeTemporary(t, "node.hcl", c.content)}, strings.Fields(c.flags)...)...)

@@ -1,30 +1,15 @@
 package feature
 
 import (
-	"strings"
+	"errors"
 	"testing"
 )
 
-func TestParametersDecideOnlyIfNoLevelIsStated(t *testing.T) {
-	for _, c := range []struct {
-		stated     Level
-		parameters string
-		want       Level
-	}{
-		{0, "", Base},
-		{0, "server_linking", Issuers},
-		{0, "server_linking alias_series", Issuers}, // a site's own parameter
-		{0, "server_linking extra_server_settings", ServerBlock},
-		{0, "server_linking extra_server_settings alias_series", KeyHolders},
-		{Current, "", Current},
-		{Current + 1, "server_linking", Current + 1},
-	} {
-		parameters := map[string]string{}
-		for name := range strings.FieldsSeq(c.parameters) {
-			parameters[name] = ""
-		}
-		if got := OfImage(c.stated, parameters); got != c.want {
-			t.Errorf("level %d with %q: got %d, want %d", c.stated, c.parameters, got, c.want)
+func TestOnlyALevelBelowTheOldestIsRefused(t *testing.T) {
+	// Release 0.5.0 states 5, and the releases before it state nothing.
+	for level, refused := range map[Level]bool{0: true, 4: true, 5: false, Current: false, Current + 1: false} {
+		if err := level.Check("the image"); errors.Is(err, ErrTooOld) != refused {
+			t.Errorf("level %d: got %v", level, err)
 		}
 	}
 }

@@ -71,6 +71,6 @@ func (c *recipe) expected() (validate.Image, error) {
 	version, _ := release.Parse(c.server.version())
 	return validate.Image{
 		Server: c.server.product, Platform: compiled.Profile.Platform, Parameters: compiled.Profile.Parameters, Release: version,
-		StatedLevel: feature.Current, SinkVolume: validate.SinkVolumeIn(compiled.Controls),
+		Level: feature.Current, SinkVolume: validate.SinkVolumeIn(compiled.Controls),
 	}, nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
-	"github.com/strongroom/strongroom/internal/operate/pki/certify"
 )
 
 // This file compares the names of the nodes with what the root CA and the company's CA permit. It needs no private key.
@@ -96,13 +95,6 @@ func (f Facts) compareAuthorities(r *clusterdir.Run, record clusterdir.Record, v
 		return append(all, Difference{cross.Err, NeedsEdit})
 	case cross.Err != nil:
 		return append(all, Difference{cross.Err, BlocksChanges})
-	case len(cross.Chain) == 0:
-		return all
-	}
-	for _, n := range v.Select(clusterdir.Node.Answers) {
-		if err := certify.CheckRelease(n.Name, *n.Status); err != nil {
-			return append(all, Difference{err, NeedsEdit})
-		}
 	}
 	return all
 }

@@ -121,7 +121,7 @@ func TestEachNodeGetsWhatItsReleaseAccepts(t *testing.T) {
 	s := newSite(t)
 	n := s.start()[1]
 	for _, image := range []feature.Level{feature.SafeDefaults - 1, feature.SafeDefaults} {
-		s.image.StatedLevel = image
+		s.image.Level = image
 		for level, want := range map[feature.Level]bool{feature.SafeDefaults - 1: false, feature.SafeDefaults: true} {
 			n.Status.Image.FeatureLevel = level
 			if got := string(s.nodeConfig(n)); strings.Contains(got, "peer_networks") != want {

@@ -53,7 +53,7 @@ func Open(dir clusterdir.Directory, file string, image validate.Image) (*Invento
 	}
 	s := &Inventory{Content: content, dir: dir, path: path, image: image}
 	s.statedFacts = sync.OnceValue(s.readFacts)
-	s.Written, err = s.render(variant{keys: settings, level: image.Level()})
+	s.Written, err = s.render(variant{keys: settings, level: image.Level})
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func (s *Inventory) ForComparison() (*inventory.Inventory, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.level = feature.Base
+	v.level = feature.Oldest
 	return s.render(v)
 }
 
@@ -40,7 +40,7 @@ func (s *Inventory) ForComparison() (*inventory.Inventory, error) {
 func (s *Inventory) imageLevel() feature.Level {
 	baked, err := rollout.ReadBaked(s.dir.Path(clusterdir.ImageDir), nil)
 	if err != nil {
-		return s.image.Level()
+		return s.image.Level
 	}
 	return baked.Level()
 }
@@ -148,7 +148,7 @@ func (s *Inventory) Earlier(content []byte) (*inventory.Inventory, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.parse(content, variant{keys: settings, level: s.image.Level()})
+	return s.parse(content, variant{keys: settings, level: s.image.Level})
 }
 
 // parse takes two passes if a client_listener refers to files, because only a valid node.hcl tells which they are.
@@ -176,7 +176,7 @@ func (s *Inventory) derive(content []byte, v variant, listenerDigests map[string
 		inv.Adjust = forRestore
 	}
 	image := s.image
-	image.StatedLevel = max(image.Level(), v.level)
+	image.Level = max(image.Level, v.level)
 	if _, err := inv.Check(image); err != nil {
 		return nil, cmp.Or(s.missingSource(inv, v), err)
 	}

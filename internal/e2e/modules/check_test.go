@@ -24,13 +24,13 @@ func eachProgram(t *testing.T, test func(*testing.T, terraform.Program)) {
 // checkNodeConfig fails unless `imagebuild node check` accepts a node.hcl.
 func checkNodeConfig(t *testing.T, text string) validate.Result {
 	t.Helper()
-	return checkForImage(t, text, feature.KeyHolders) // The modules also serve the images of earlier releases.
+	return checkForImage(t, text, feature.Oldest)
 }
 
 func checkForImage(t *testing.T, text string, level feature.Level) validate.Result {
 	t.Helper()
 	profile := checktest.Compile(t, checktest.Profile()).Profile
-	image := validate.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters, StatedLevel: level, InCloud: true}
+	image := validate.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters, Level: level, InCloud: true}
 	result, err := validate.Check("node.hcl", []byte(text), image)
 	if err != nil || !result.Valid {
 		t.Errorf("node check: %v %v\n%s", err, result.Mistakes, text)

@@ -86,7 +86,7 @@ func readNodeConfig(path string, profile control.Profile) ([]byte, validate.Resu
 		return nil, validate.Result{}, err
 	}
 	machine := validate.Image{
-		Server: product, Parameters: profile.Parameters, StatedLevel: feature.Current, Platform: profile.Platform, Installed: true, Unattended: true,
+		Server: product, Parameters: profile.Parameters, Level: feature.Current, Platform: profile.Platform, Installed: true, Unattended: true,
 	}
 	checked, err := validate.Check(path, content, machine)
 	if err != nil {

@@ -20,11 +20,7 @@ func TestTheProxyBlockIsAppliedAndRemoved(t *testing.T) {
 	group := read(t, o.Root, "etc/group")
 	put(t, o.Root, "etc/group", group+strings.Replace(group, "openbao", "hostcheck-diagnose", 1))
 	put(t, o.Credentials, "strongroom.proxy", "vault:o'pen se@same\n")
-	o.Baked.Parameters = map[string]string{}
-	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "harden the host again") {
-		t.Errorf("on a host of an earlier release: %v", err)
-	}
-	o.Baked.Parameters[node.ResolverParameter] = "9853"
+	o.Baked.Parameters = map[string]string{node.ResolverParameter: "9853"}
 	if _, err := configure.Run(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -22,9 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
-	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -109,7 +106,7 @@ func (w Writer) Admit(o *Offer, insist Insist) error {
 		return hints.With(fmt.Errorf("the image's statement expired at %s", o.validUntil.Format(time.RFC3339)),
 			"bake the image again, or correct the node's clock")
 	}
-	if err := cmp.Or(w.suitsNode(o), w.suitsFirmware(o), w.suitsTPM(o), w.findsCredentials(o), w.fitsDisk(o)); err != nil {
+	if err := cmp.Or(o.manifest.FeatureLevel.Check("the image"), w.suitsNode(o), w.suitsFirmware(o), w.suitsTPM(o), w.fitsDisk(o)); err != nil {
 		return err
 	}
 	if err := state.CheckNotFailed(o.RootHash); err != nil && !insist.Retry {
@@ -150,22 +147,6 @@ func (w Writer) suitsNode(o *Offer) error {
 			return hints.With(fmt.Errorf("the image's %s is %s, and this node's is %s", name, theirs, own),
 				"bake the image with the node's value, or "+replaceHint)
 		}
-	}
-	return nil
-}
-
-// findsCredentials refuses an image that would start without the credentials in the node's store.
-func (w Writer) findsCredentials(o *Offer) error {
-	if feature.OfImage(o.manifest.FeatureLevel, o.parameters).Has(feature.SecretStore) {
-		return nil
-	}
-	if _, err := os.Lstat(w.path(source.MovedPath)); err == nil {
-		return hints.With(errors.New("the image is from a release before 0.4.0, which needs the secrets that this node has moved out of its seed"),
-			"bake the image with release 0.4.0 or later, or "+replaceHint)
-	}
-	if _, err := os.Lstat(w.path(credential.NamesPath)); err == nil {
-		return hints.With(errors.New("the image is from a release before 0.4.0, which would ignore the credentials that an admin has changed"),
-			"bake the image with release 0.4.0 or later, or run imagebuild node reload --restore-credential first")
 	}
 	return nil
 }

@@ -21,10 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/binding"
-	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
-	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -137,22 +135,10 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			i.Measured["authenticode"] = i.RootHash
 			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "header"+string(must.Get(hex.DecodeString(i.RootHash))))
 		}},
-		"an earlier release, and a moved seed": {want: "moved out of its seed",
-			change: func(m *machine, _ *baked) { m.Put(source.MovedPath, "{}") }},
-		"an earlier release, and changed credentials": {want: "would ignore the credentials",
-			change: func(m *machine, _ *baked) { m.Put(credential.NamesPath, "[]") }},
-		"this release, and a moved seed": {change: func(m *machine, i *baked) {
-			m.Put(source.MovedPath, "{}")
-			i.Manifest["feature_level"] = feature.Current
-		}},
-		"a release with a store that states no level, and a moved seed": {change: func(m *machine, i *baked) {
-			m.Put(source.MovedPath, "{}")
-			i.Parameters["server_linking"] = "static"
-			i.Parameters["extra_server_settings"] = ""
-			i.Parameters["alias_series"] = "off"
-		}},
-		"the same policy key": {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},
-		"another policy key":  {change: func(m *machine, i *baked) { encrypted(m, i, "cc") }, want: "TPM would not unlock"},
+		"a release that states no level": {want: "before 0.5.0", change: func(_ *machine, i *baked) { delete(i.Manifest, "feature_level") }},
+		"the oldest release":             {change: func(_ *machine, i *baked) { i.Manifest["feature_level"] = feature.Oldest }},
+		"the same policy key":            {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},
+		"another policy key":             {change: func(m *machine, i *baked) { encrypted(m, i, "cc") }, want: "TPM would not unlock"},
 		"no encryption": {want: "data_encryption is none, and this node's is tpm",
 			change: func(m *machine, _ *baked) { m.Profile.Parameters["data_encryption"] = "tpm" }},
 	} {

@@ -23,8 +23,8 @@ type Image struct {
 	Server     server.Product
 	Parameters map[string]string // all that the bake had
 	Release    release.Version   // of the server; zero: unknown
-	// StatedLevel is the feature level in the manifest, or [feature.Current] before the bake. Read it with [Image.Level].
-	StatedLevel feature.Level
+	// Level is that in the manifest, or [feature.Current] before the bake.
+	Level feature.Level
 	// Assumed means that the user has named no image, and that Parameters are the defaults. What another value of a
 	// parameter would allow is then only a notice.
 	Assumed bool
@@ -43,9 +43,6 @@ type Image struct {
 	// Lenient are the phases that the nodes may not go through, whose refusals are only notices.
 	Lenient []Phase
 }
-
-// Level returns what the nodes of the image can do.
-func (i Image) Level() feature.Level { return feature.OfImage(i.StatedLevel, i.Parameters) }
 
 func (i Image) hasNoShell() bool { return !i.Installed || i.Unattended }
 
@@ -108,12 +105,7 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		return r, nil
 	}
 	r.Mistakes = append(r.Mistakes, checkTemplates(config, document.Content, baked)...)
-	if unknown := unknownTo(image.Level()); unknown != nil {
-		r.Mistakes = append(r.Mistakes, refusedByEarlier(content, config, node.Schema(against), unknown)...)
-		if len(r.Mistakes) > 0 {
-			return r, nil // the rules would report some of them again
-		}
-	}
+	r.Mistakes = append(r.Mistakes, image.checkAdditions(document.Content, node.Schema(against))...)
 	n := image.node(config, baked)
 	assumed := findings(misfit)
 	for _, rule := range rules {
@@ -167,7 +159,7 @@ func (i Image) node(config *node.Config, baked render.Baked) Node {
 	}
 	n.HasNoShell = i.hasNoShell()
 	n.sinkVolume = i.SinkVolume
-	n.ServesShares = config != nil && config.Operator != nil && i.Level().Has(feature.KeyHolders)
+	n.ServesShares = config != nil && config.Operator != nil
 	if i.Server.ID == "openbao" {
 		n.IsOpenBao = true
 		n.OpenBao = i.Release

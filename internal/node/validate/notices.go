@@ -55,7 +55,7 @@ func (i Image) configServerNotice(config *node.Config) []Finding {
 		kind, _ := r.Split()
 		return kind == "https"
 	}
-	if i.Level().Has(feature.SafeDefaults) || i.Parameters["node_config_ca"] == "" || !slices.ContainsFunc(config.References(), isURL) {
+	if i.Level.Has(feature.SafeDefaults) || i.Parameters["node_config_ca"] == "" || !slices.ContainsFunc(config.References(), isURL) {
 		return nil
 	}
 	return []Finding{{

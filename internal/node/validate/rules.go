@@ -10,7 +10,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -58,9 +57,6 @@ var rules = []struct {
 	parameters []parameter
 }{
 	{EveryBoot, Node.checkNetwork, nil},
-	{EveryBoot, Node.checkOutbound, nil},
-	{EveryBoot, Node.checkOperator, nil},
-	{EveryBoot, Node.checkClientListener, nil},
 	{EveryBoot, Node.checkLogs, []parameter{logShipping, logPort}},
 	{EveryBoot, Node.checkStaticSeal, nil},
 	{EveryBoot, Node.checkAuditFormat, nil},
@@ -91,30 +87,6 @@ func (n Node) checkNetwork() error {
 	}
 	return hints.With(errors.New("network: only an immutable node sets up its network from node.hcl"),
 		"remove the network block, and configure the network with the tools of the distribution")
-}
-
-func (n Node) checkOutbound() error {
-	if !n.Config.StrictEgress() || n.Baked.ResolverPort() != 0 {
-		return nil
-	}
-	return hints.With(errors.New("this host's firewall supports neither the proxy block nor names and ports in egress"),
-		"bake the image or harden the host again with release 0.3.0 or later")
-}
-
-func (n Node) checkOperator() error {
-	if n.Config.Operator == nil || n.Baked.OperatorPort != 0 {
-		return nil
-	}
-	return hints.With(errors.New("operator: this host was hardened by a release without the operator's API"),
-		"bake the image or harden the host again, or remove the operator block")
-}
-
-func (n Node) checkClientListener() error {
-	if n.Config.ClientListener == nil || feature.OfBaseline(n.Baked.Parameters).Has(feature.ServerBlock) {
-		return nil
-	}
-	return hints.With(errors.New("client_listener: this host was hardened by a release without further listeners"),
-		"bake the image or harden the host again, or remove the block")
 }
 
 func (n Node) checkLogs() error {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -30,7 +31,7 @@ cluster_addr = "https://10.1.2.3:8201"
 
 func defaultImage(t *testing.T) validate.Image {
 	profile := checktest.Compile(t, checktest.Profile()).Profile
-	return validate.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters}
+	return validate.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters, Level: feature.Current}
 }
 
 // mistakes returns the mistakes of a file as text.

@@ -2,7 +2,6 @@ package validate_test
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -59,9 +58,6 @@ func TestSharesThatNobodyCouldReachAreRefused(t *testing.T) {
 	current := validate.Image{Server: server.Products[0], Parameters: checktest.Compile(t, checktest.Profile()).Profile.Parameters}
 	installed := current
 	installed.Installed = true
-	earlier := current
-	earlier.Parameters = maps.Clone(current.Parameters)
-	delete(earlier.Parameters, "alias_series")
 	check := func(image validate.Image, operator, sink string) validate.Result {
 		return must.Get(validate.Check("node.hcl", fmt.Appendf(nil, founderWithOneShare, operator, sink), image))
 	}
@@ -76,15 +72,14 @@ func TestSharesThatNobodyCouldReachAreRefused(t *testing.T) {
 		{check(current, "", ""), false, "no operator block"},
 		{check(current, "", ownDisk), false, "node's own disk"},
 		{check(current, "", volume), true, "unless the image mounts a volume"},
-		{check(earlier, operator, ""), false, "a share without a sink"},
-		{check(earlier, operator, ownDisk), false, "node's own disk"},
 	} {
 		if said := fmt.Sprint(c.got.Mistakes, c.got.Notices); c.got.Valid != c.valid || !strings.Contains(said, c.says) {
 			t.Errorf("case %d: valid is %v, with %s", i, c.got.Valid, said)
 		}
 	}
-	if err := validate.CheckFounder(earlier, check(current, operator, ownDisk).Config, nil, time.Now()); !strings.Contains(fmt.Sprint(err), "own disk") {
-		t.Errorf("the seed of an earlier image: got %v", err)
+	withoutOperator := check(installed, "", ownDisk).Config
+	if err := validate.CheckFounder(current, withoutOperator, nil, time.Now()); !strings.Contains(fmt.Sprint(err), "own disk") {
+		t.Errorf("the seed of an immutable node: got %v", err)
 	}
 	for _, mounted := range []bool{false, true} {
 		n := validate.Node{Config: check(current, "", volume).Config, HasNoShell: true, IsVolume: func(string) bool { return mounted }}

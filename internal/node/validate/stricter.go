@@ -1,7 +1,6 @@
 package validate
 
 import (
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
 
@@ -28,29 +27,22 @@ var (
 	}}
 )
 
-// Change says why an image may refuse a node.hcl that another image has accepted.
-type Change struct {
-	Stricter       []string // names of parameters
-	EarlierRelease bool     // the image was baked by a release that knows less of node.hcl
-}
-
-// Compare compares the parameters of two images. It finds no change if one of them is not described completely.
-func Compare(before, after map[string]string) Change {
+// Stricter returns the names of the parameters for which an image may refuse a node.hcl that the image before it has
+// accepted. It finds none if one of the images is not described completely.
+func Stricter(before, after map[string]string) (names []string) {
 	bakedBefore, errBefore := render.BakedFrom(before)
 	bakedAfter, errAfter := render.BakedFrom(after)
 	if errBefore != nil || errAfter != nil {
-		return Change{}
+		return nil
 	}
 	from := Image{Parameters: before}.node(nil, bakedBefore)
 	to := Image{Parameters: after}.node(nil, bakedAfter)
-	var change Change
 	for _, rule := range rules {
 		for _, p := range rule.parameters {
 			if p.stricter(from, to) {
-				change.Stricter = append(change.Stricter, p.name)
+				names = append(names, p.name)
 			}
 		}
 	}
-	change.EarlierRelease = feature.OfBaseline(after) < feature.OfBaseline(before)
-	return change
+	return names
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -24,11 +23,11 @@ func SinkVolumeIn(controls []control.Control) bool {
 }
 
 // SinkVolumeOfBake returns [Image.SinkVolume] for a baked image, from the report on its files. Without that report, it
-// assumes a volume only if the image's nodes check that themselves before they make any share.
-func SinkVolumeOfBake(reportPath string, level feature.Level) bool {
+// assumes a volume, because the image's nodes check that themselves before they make any share.
+func SinkVolumeOfBake(reportPath string) bool {
 	document, err := readReport(reportPath)
 	if err != nil {
-		return level.Has(feature.KeyHolders)
+		return true
 	}
 	for _, c := range document.Controls {
 		for _, o := range c.Observations {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -32,7 +31,7 @@ func TestSinkOnAVolumeOfTheImageIsAccepted(t *testing.T) {
 		must.NoError(t, os.WriteFile(reportPath, must.Get(json.Marshal(document)), 0o600))
 		for from, mounted := range map[string]bool{
 			"baseline": validate.SinkVolumeIn(controls),
-			"report":   validate.SinkVolumeOfBake(reportPath, feature.Current),
+			"report":   validate.SinkVolumeOfBake(reportPath),
 		} {
 			image := validate.Image{Server: server.Products[0], Parameters: baked.Profile.Parameters, SinkVolume: mounted}
 			if got := must.Get(validate.Check("node.hcl", file, image)); got.Valid != valid {
@@ -41,7 +40,7 @@ func TestSinkOnAVolumeOfTheImageIsAccepted(t *testing.T) {
 		}
 	}
 	absent := filepath.Join(t.TempDir(), "absent")
-	if !validate.SinkVolumeOfBake(absent, feature.Current) || validate.SinkVolumeOfBake(absent, feature.Base) {
-		t.Error("without a report, only an image that checks its sinks itself may be assumed to have the volume")
+	if !validate.SinkVolumeOfBake(absent) {
+		t.Error("without a report, an image checks its sinks itself, and may be assumed to have the volume")
 	}
 }

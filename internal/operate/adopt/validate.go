@@ -70,7 +70,7 @@ func (p *planner) preflight() error {
 	version, _ := release.Parse(p.Version)
 	r := rendering{examples: true}
 	r.body(p.node)
-	image := validate.Image{Server: p.product, Parameters: parameters, Release: version, StatedLevel: feature.Current}
+	image := validate.Image{Server: p.product, Parameters: parameters, Release: version, Level: feature.Current}
 	result, err := validate.Check(NodeFile, r.text.Bytes(), image)
 	if err != nil {
 		return err

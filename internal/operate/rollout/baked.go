@@ -82,8 +82,8 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
 	}
 	dir := filepath.Dir(name)
-	t.level = feature.OfImage(m.FeatureLevel, m.Parameters)
-	t.sinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), t.level)
+	t.level = m.FeatureLevel
+	t.sinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName))
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
 	if err := addProof(&t.Target, filepath.Join(dir, proofName)); err != nil { // of the bake's own boot test
 		return t, err
@@ -99,7 +99,7 @@ func (b Baked) Image() (validate.Image, error) {
 	product, err := server.Find(b.Server)
 	version, _ := release.Parse(b.Release)
 	return validate.Image{
-		Server: product, Platform: b.platform, Parameters: b.Parameters, Release: version, StatedLevel: b.level, SinkVolume: b.sinkVolume,
+		Server: product, Platform: b.platform, Parameters: b.Parameters, Release: version, Level: b.level, SinkVolume: b.sinkVolume,
 	}, err
 }
 

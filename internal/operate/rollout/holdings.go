@@ -12,7 +12,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
@@ -93,8 +92,7 @@ func (t Target) holdings(ctx context.Context, api API, m Member) (quorum.Holding
 // shareOwners reads the agent's metrics, because shares also wait on nodes without the operator's API.
 func (t Target) shareOwners(ctx context.Context, api API, m Member) ([]string, error) {
 	agents, canAsk := api.(shareReader)
-	isEarlierRelease := len(m.Profile.Parameters) > 0 && !feature.OfBaseline(m.Profile.Parameters).Has(feature.KeyHolders)
-	if !canAsk || t.tolerates(LostShares) || m.NodeID == "" || isEarlierRelease {
+	if !canAsk || t.tolerates(LostShares) || m.NodeID == "" {
 		return nil, nil
 	}
 	owners, err := agents.shareOwners(ctx, m.Host)

@@ -10,8 +10,8 @@ import (
 
 // ConfigWarning says that the nodes of the target may refuse a node.hcl that nobody has checked against their image.
 type ConfigWarning struct {
-	member string // whose image the target was compared with
-	change validate.Change
+	member   string   // whose image the target was compared with
+	stricter []string // names of parameters
 }
 
 // ConfigWarning returns nil if node.hcl has been checked, if a member shows that the image starts, or if the image accepts
@@ -22,10 +22,9 @@ func (t Target) ConfigWarning(c Cluster) *ConfigWarning {
 		return nil
 	}
 	for _, m := range c.Members {
-		change := validate.Compare(m.Profile.Parameters, t.Parameters)
-		mayRefuse := change.EarlierRelease || len(change.Stricter) > 0
-		if mayRefuse && !slices.Contains(t.Checked, m.Config) {
-			return &ConfigWarning{m.ID, change}
+		stricter := validate.Stricter(m.Profile.Parameters, t.Parameters)
+		if len(stricter) > 0 && !slices.Contains(t.Checked, m.Config) {
+			return &ConfigWarning{m.ID, stricter}
 		}
 	}
 	return nil
@@ -33,11 +32,7 @@ func (t Target) ConfigWarning(c Cluster) *ConfigWarning {
 
 func (w *ConfigWarning) String() string {
 	const prefix = "the new nodes may refuse their node.hcl, because the image "
-	if w.change.EarlierRelease {
-		return hints.Text(prefix+"was baked by an earlier release than the image of "+w.member,
-			"check the file with imagebuild node check --image")
-	}
-	return hints.Text(prefix+"differs from the image of "+w.member+" in "+strings.Join(w.change.Stricter, " and "),
+	return hints.Text(prefix+"differs from the image of "+w.member+" in "+strings.Join(w.stricter, " and "),
 		"check their file with imagebuild rollout --node-config; imagebuild rollout --add lets each new node join before a member is removed")
 }
 

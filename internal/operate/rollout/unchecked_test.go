@@ -63,9 +63,6 @@ func TestUncheckedNodeConfigIsOnlyAWarning(t *testing.T) {
 		"in place": func(p *played) *Rollout {
 			return p.changeOfImage((&playedSlots{played: p}).rollout(), nil, map[string]string{"metadata_egress": ""})
 		},
-		"an earlier release": func(p *played) *Rollout {
-			return p.changeOfImage(p.rollout(), nil, map[string]string{"extra_server_settings": "absent"})
-		},
 		"a member that is down goes first": func(p *played) *Rollout {
 			p.Server("n3").Dies = longAgo
 			return p.changeOfImage(p.rollout(), nil, encrypts)

@@ -113,8 +113,8 @@ func ParseManifest(text []byte, dir, format string) (Image, error) {
 		return Image{}, fmt.Errorf("the image is for disks with blocks of %d bytes, and a cloud's disks have 512: bake it without block_size", m.BlockSize)
 	}
 	image := Image{Name: m.Name, Version: m.Version, Profile: m.Profile, RootHash: m.RootHash, MemoryLock: m.Parameters["memory_lock"] == "on", Parameters: m.Parameters}
-	image.Level = feature.OfImage(m.FeatureLevel, m.Parameters)
-	image.SinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), image.Level)
+	image.Level = m.FeatureLevel
+	image.SinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName))
 	switch m.Architecture {
 	case "": // manifests of the first versions
 		image.Architecture = AMD64

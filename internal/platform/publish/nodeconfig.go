@@ -48,7 +48,7 @@ func fitNodeConfig(name string, content []byte, image Image) error {
 	// The template may be for a cluster that exists, whose nodes ignore the bootstrap block.
 	past := []validate.Phase{validate.Bootstrap}
 	result, err := validate.Check(name, content, validate.Image{
-		Server: product, Parameters: image.Parameters, StatedLevel: image.Level, Past: past, SinkVolume: image.SinkVolume, InCloud: true,
+		Server: product, Parameters: image.Parameters, Level: image.Level, Past: past, SinkVolume: image.SinkVolume, InCloud: true,
 	})
 	if err != nil || result.Valid {
 		return err

@@ -18,7 +18,7 @@ import (
 )
 
 const manifest = `{"schema":"strongroom.image/v1","architecture":"arm64","name":"strongroom-vault","version":"1.4.0","profile":"vault/cloud",
-	"parameters":{"memory_lock":"off","cluster_port":"8201"},"root_hash":"abcd",
+	"parameters":{"memory_lock":"off","cluster_port":"8201"},"root_hash":"abcd","feature_level":5,
 	"partitions":[{"start":1048576,"size":268435456},{"start":269484032,"size":1048576}],"files":[{"name":"disk.raw","format":"raw","size":4,"virtual_size":1073741824,"sha256":"%s"}]}`
 
 func TestOpenImage(t *testing.T) {
@@ -35,7 +35,7 @@ func TestOpenImage(t *testing.T) {
 	files := []string{disk, write("manifest.json", fmt.Sprintf(manifest, hex.EncodeToString(sum[:])))}
 	got, err := publish.OpenImage(t.Context(), files, "raw")
 	want := publish.Image{Name: "strongroom-vault", Version: "1.4.0", Profile: "vault/cloud", RootHash: "abcd", Digest: hex.EncodeToString(sum[:]), Architecture: publish.ARM64,
-		File: disk, Size: 1 << 30, Used: 258 << 20, Server: "vault", ClusterPort: 8201, Level: feature.Base,
+		File: disk, Size: 1 << 30, Used: 258 << 20, Server: "vault", ClusterPort: 8201, Level: feature.Oldest, SinkVolume: true,
 		Parameters: map[string]string{"cluster_port": "8201", "memory_lock": "off"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)

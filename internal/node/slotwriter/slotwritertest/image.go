@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -74,7 +75,7 @@ func NewImage(t testing.TB, version string, size int) *Image {
 	i.Parameters = parameters()
 	i.Predicate = map[string]any{"name": i.Name, "version": version, "root_hash": i.RootHash, "profile": "vault/vm",
 		"parameters": i.Parameters, "measurements": map[string]any{"kernels": []any{i.Measured}}, "of_a_later_release": true}
-	i.Manifest = map[string]any{"architecture": "amd64", "slots": map[string]string{"server_release": "1.21.1"}}
+	i.Manifest = map[string]any{"architecture": "amd64", "feature_level": feature.Current, "slots": map[string]string{"server_release": "1.21.1"}}
 	return i
 }
 

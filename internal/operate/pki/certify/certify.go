@@ -77,7 +77,6 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	if selection.Statuses == nil {
 		selection.Statuses = askStatuses(ctx, p.members)
 	}
-	p.Cross = crossForAll(p.Cross, selection.Statuses)
 	client, reason, err := s.withCross(p.Cross).examineIntermediate(ctx, selection.Statuses)
 	if err == nil {
 		client.Logout(ctx)

@@ -9,12 +9,8 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
@@ -23,47 +19,12 @@ import (
 // otherChain is the reason to change the chain of an intermediate CA that is otherwise right.
 const otherChain = "its chain differs from " + pki.CrossFolder
 
-// CheckRelease refuses a company's chain for a node that would stop renewing its certificate when that chain expires.
-func CheckRelease(name string, status operator.NodeStatus) error {
-	if status.Image.FeatureLevel.Has(feature.CrossChain) {
-		return nil
-	}
-	return hints.With(fmt.Errorf("%s runs a release before 0.5.0, which cannot serve the company's CA", name),
-		"upgrade all nodes to an image of release 0.5.0 or later")
-}
-
 // withCross returns a signer that gives out another chain than its root CA's.
 func (s Signer) withCross(cross pki.Cross) Signer {
 	root := *s.Root
 	root.Cross = cross
 	s.Root = &root
 	return s
-}
-
-// crossForNode returns the company's chain, unless it does not suit a node or its names.
-func (s Signer) crossForNode(ctx context.Context, n *nodeclient.Node, names []string) (pki.Cross, error) {
-	cross := s.Root.Cross.For(names)
-	if len(cross.Chain) == 0 {
-		return cross, nil
-	}
-	status, err := nodeclient.Status(ctx, n)
-	if err != nil {
-		return pki.Cross{}, err
-	}
-	return crossForAll(cross, statuses{{Node: n, Result: status}}), nil
-}
-
-// crossForAll returns a company's chain, unless it does not suit one of the nodes that have answered.
-func crossForAll(cross pki.Cross, nodes statuses) pki.Cross {
-	for _, o := range nodes {
-		if o.Err != nil || len(cross.Chain) == 0 {
-			continue
-		}
-		if err := CheckRelease(o.Node.Address, o.Result); err != nil {
-			return pki.Cross{Err: err}
-		}
-	}
-	return cross
 }
 
 // whyChainIsDue leaves a certificate of another root CA alone, because its node changes to this one only with all others.

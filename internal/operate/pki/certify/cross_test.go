@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -50,20 +49,9 @@ func (s *site) wantChain(m *machine, want ...[]byte) {
 	}
 }
 
-func (m *machine) setLevel(level feature.Level) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.status.Image.FeatureLevel = level
-}
-
 func testCompanyChain(s *site, m *machine) {
 	c := newCompany(s.t)
 	first := s.answer(c, certtest.Today())
-	m.setLevel(0)
-	wantError(s.t, must.Get(s.Plan(s.t.Context(), s.selection())).Cross.Err, "before 0.5.0")
-	s.wantSteps("")
-	m.setLevel(feature.Current)
-
 	s.wantSteps("lacks the company's CA")
 	s.wantChain(m, first, c.issuing.PEM)
 	_, err := s.logIn(node.CertificateLoginRole, m.offered().Current, m.key)

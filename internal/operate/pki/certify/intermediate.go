@@ -175,9 +175,6 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 // KeepIntermediate signs the intermediate CA of the nodes' cluster if one is due. It waits for a cluster that is still
 // starting. It neither moves a cluster to another root CA, nor takes names away, nor changes only the CA's chain.
 func (s Signer) KeepIntermediate(ctx context.Context, nodes []*nodeclient.Node, patience time.Duration) error {
-	if len(s.Root.Cross.Chain) > 0 {
-		s = s.withCross(crossForAll(s.Root.Cross, askStatuses(ctx, nodes)))
-	}
 	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsStart: true})
 }
 

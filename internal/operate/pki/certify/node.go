@@ -86,10 +86,7 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 	if r.Reason == "" && len(r.Dropped) > 0 {
 		r.Reason = "its certificate contains names that the cluster cannot renew"
 	}
-	r.cross, err = s.crossForNode(ctx, n, r.Names)
-	if err != nil {
-		return Request{}, err
-	}
+	r.cross = s.Root.Cross.For(r.Names)
 	if r.Reason == "" {
 		r.Reason = s.whyChainIsDue(current, r.cross)
 		r.onlyForChain = r.Reason != ""

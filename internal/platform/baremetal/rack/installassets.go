@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -71,10 +70,6 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*installAssets
 	if err := errors.Join(errs...); err != nil {
 		assets.close()
 		return nil, err
-	}
-	clearsSeed := r.Image.Level().Has(feature.SecretStore)
-	if r.Image.Parameters["data_encryption"] == "tpm" && !clearsSeed {
-		r.Say("", "notice: the data partitions are encrypted, but the partition with each machine's credentials is not")
 	}
 	return assets, nil
 }
