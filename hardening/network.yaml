@@ -38,13 +38,6 @@ parameters:
     description: >
       The TCP ports on which additional services may listen, such as 9100 for a node exporter. Only firewall.monitoring of
       node.hcl can connect to them.
-  - name: alias_series
-    type: string
-    default: "off"
-    one_of: ["off", "on"]
-    description: >
-      With on, the metric hostcheck_check_status also lists the second ids of controls, with the label alias_of. Use it
-      only for alerts that select them there, because other queries then count those controls twice.
   - name: log_port
     type: number
     default: "19532"

@@ -37,7 +37,6 @@ type verifyFlags struct {
 	format   string
 	output   string
 	verbose  bool
-	aliases  bool
 	publish  bool
 	waivers  string
 	// standing means that the flags select no stage, root, baseline or publication: the host is judged as it stands.
@@ -98,7 +97,6 @@ reaches all nodes at the same time, such as an expired waiver.`,
 	cmd.Flags().StringVarP(&f.output, "output", "o", "", "write the report to `FILE` (atomically) instead of standard output")
 	cmd.Flags().StringVar(&f.waivers, "waivers", "", "on a host without a baseline, accept the failures that `FILE` lists")
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "also show the controls that pass (formats text and sarif)")
-	cmd.Flags().BoolVar(&f.aliases, "alias-series", false, "also list the second ids of controls in hostcheck_check_status (format prometheus)")
 	cmd.Flags().BoolVar(&f.publish, "publish", false, "act as the gate, and publish the report for the agent and the journal")
 	return cmd
 }
@@ -154,7 +152,7 @@ func verify(ctx context.Context, f verifyFlags, stage control.Stage, format repo
 			return &exit{exitUnknown, err}
 		}
 	}
-	options := report.Options{Verbose: f.verbose, Brief: f.publish, AliasSeries: f.aliases}
+	options := report.Options{Verbose: f.verbose, Brief: f.publish}
 	if f.output == "" {
 		options.Color = wantsColor(os.Stdout)
 		err = report.Write(os.Stdout, doc, format, options)

@@ -57,7 +57,6 @@ The exit status is 0 whatever the report's verdict is.`,
 	commandline.Complete(c, "format", reportFormats()...)
 	outputFlag(c, &output)
 	c.Flags().BoolVarP(&options.Verbose, "verbose", "v", false, "also show the controls that pass (formats text and sarif)")
-	c.Flags().BoolVar(&options.AliasSeries, "alias-series", false, "also list the second ids of controls in hostcheck_check_status (format prometheus)")
 	return c
 }
 

@@ -7,7 +7,6 @@ verification:
   hostcheck_configure_failed:
   hostcheck_check_status:
   hostcheck_check_failed:
-  hostcheck_check_alias_status:
   hostcheck_checks:
   hostcheck_drift_total: The server's first 90 seconds do not count.
   hostcheck_announcements_total:

@@ -86,7 +86,7 @@ func TestPrometheusRules(t *testing.T) {
 	if err != nil {
 		t.Skip("needs Debian's package prometheus (make deps)")
 	}
-	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml", serviceTests, "strongroom.aliases.rules.test.yml")
+	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml", serviceTests)
 	test.Dir = dir
 	if out, err := test.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -53,7 +53,6 @@ func everything() *telemetry.Exporter {
 	e.SetRoles(telemetry.Roles{Readable: true, States: []roles.State{{Role: "admins", Expires: time.Now()}}})
 	e.SetAuditLog(&telemetry.AuditLog{Size: 2, Available: 1, Written: time.Now()})
 	e.SetReport(document(func(d *report.Document) {
-		d.Profile.Parameters = map[string]string{"alias_series": "on"}
 		d.Controls[2].Outcome = control.Waived
 		d.Controls[2].Waiver = &report.Waiver{Expires: time.Now()}
 	}), false)

@@ -47,8 +47,6 @@ type Options struct {
 	Color   bool // escape sequences for a terminal (text)
 	Verbose bool // also what passes: with its facts (text), as results (SARIF)
 	Brief   bool // only what needs attention, for the console of a node (text)
-	// AliasSeries is [Metrics.AliasSeries] (Prometheus).
-	AliasSeries bool
 }
 
 // Write writes a document in a format.
@@ -69,7 +67,7 @@ func Write(w io.Writer, d *Document, f Format, o Options) error {
 	case HTML:
 		err = WriteHTML(b, d)
 	case Prometheus:
-		err = Metrics{Document: d, AliasSeries: o.AliasSeries}.write(b)
+		err = WritePrometheus(b, d)
 	default:
 		_, err = ParseFormat(string(f))
 	}

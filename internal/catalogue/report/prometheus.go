@@ -2,12 +2,10 @@ package report
 
 import (
 	"io"
-	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
@@ -16,7 +14,7 @@ import (
 // family. hostcheck_check_status is an exception and has only the series of the current outcome: all six for each of two hundred
 // controls would be expensive for the Prometheus of a large fleet.
 var (
-	checkStatus  = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status")
+	checkStatus  = desc("hostcheck_check_status", "Outcome of each control: 1 for the current one, which is the only series.", "check", "hostcheck_check_status")
 	checkFailed  = desc("hostcheck_check_failed", "Controls that fail or are unknown. The value is always 1.", "check", "severity")
 	checks       = desc("hostcheck_checks", "Number of controls by severity and outcome.", "severity", "status")
 	waiverExpiry = desc("hostcheck_waiver_expiry_timestamp_seconds", "Unix time at which the waiver of a control expires.", "check")
@@ -28,16 +26,6 @@ var (
 	hostInfo     = desc("hostcheck_host_info", "Platform (metal, vm or container), virtualization as detected by systemd, and kernel release. The value is always 1.", "platform", "virtualization", "kernel")
 )
 
-// aliasStatus repeats the outcome of a control under its other id, so that one alert serves baked and existing hosts. Its labels are those of
-// aliasInCheckStatus, so that a recording rule only has to change the name.
-var aliasStatus = desc("hostcheck_check_alias_status", "Outcome of each control that has a second id, under that id. The value is always 1.",
-	"check", "hostcheck_check_status", "alias_of")
-
-// aliasInCheckStatus is for [Metrics.AliasSeries]. It is not described, because a registry accepts one set of labels for each name there.
-var aliasInCheckStatus = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status", "alias_of")
-
-const checkStatusHelp = "Outcome of each control: 1 for the current one, which is the only series."
-
 func desc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, labels, nil)
 }
@@ -45,14 +33,11 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 // Metrics collects the metrics of a report for Prometheus. The agent serves them too, so that alerts and dashboards work for both.
 type Metrics struct {
 	Document *Document
-	// AliasSeries also adds the second ids to hostcheck_check_status, for alerts that were written for the release 14af6f49. A query that does
-	// not exclude the label alias_of then counts those controls twice. The baseline's parameter alias_series has the same effect.
-	AliasSeries bool
 }
 
 // Describe implements prometheus.Collector.
 func (Metrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{checkStatus, checkFailed, aliasStatus, checks, waiverExpiry, verdict, lastRun, stage, baselineInfo, imageInfo, hostInfo} {
+	for _, d := range []*prometheus.Desc{checkStatus, checkFailed, checks, waiverExpiry, verdict, lastRun, stage, baselineInfo, imageInfo, hostInfo} {
 		ch <- d
 	}
 }
@@ -83,7 +68,6 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 			state(stage, s.String(), d.Stage == s)
 		}
 	}
-	aliasSeries := m.AliasSeries || d.Profile.Parameters["alias_series"] == "on"
 	for i := range d.Controls {
 		c := &d.Controls[i]
 		if c.Waiver != nil {
@@ -93,49 +77,30 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 		if c.Failed() {
 			gauge(checkFailed, 1, c.ID, string(c.Severity))
 		}
-		alias := d.secondID(c.ID)
-		if alias == "" {
-			continue
-		}
-		gauge(aliasStatus, 1, alias, c.Outcome.String(), c.ID)
-		if aliasSeries {
-			gauge(aliasInCheckStatus, 1, alias, c.Outcome.String(), c.ID)
-		}
 	}
 	for _, c := range d.Counts() {
 		gauge(checks, float64(c.Controls), string(c.Severity), c.Outcome.String())
 	}
 }
 
-// secondID returns the other id of a control, or "". A control has none if a site has given that id to a control of its own.
-func (d *Document) secondID(id string) string {
-	other := existing.Counterpart(id)
-	if other == "" || slices.ContainsFunc(d.Controls, func(c Control) bool { return c.ID == other }) {
-		return ""
-	}
-	return other
-}
-
 // WritePrometheus writes the metrics of a report, and the results for the hardening guide, as a file for node_exporter's textfile collector.
-func WritePrometheus(w io.Writer, d *Document) error { return Metrics{Document: d}.write(w) }
-
-func (m Metrics) write(w io.Writer) error {
+func WritePrometheus(w io.Writer, d *Document) error {
 	guide := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "hostcheck_guide_status",
 		Help: "Worst outcome of the checked controls of each item of the hardening guide. A pass does not prove the item: see hostcheck_guide_result.",
 	}, []string{"item", "level", "hostcheck_guide_status"})
-	for _, g := range m.Document.Guide {
+	for _, g := range d.Guide {
 		guide.WithLabelValues(page.Printable(g.Item), string(g.Level), g.Outcome.String()).Set(1)
 	}
 	results := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "hostcheck_guide_result",
 		Help: "What the report proves about each item of the hardening guide: 1 for the current result, which is the only series.",
 	}, []string{"item", "level", "hostcheck_guide_result"})
-	for _, item := range m.Document.Assess() {
+	for _, item := range d.Assess() {
 		results.WithLabelValues(page.Printable(item.ID), string(item.Level), string(item.Result)).Set(1)
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(m, guide, results)
+	registry.MustRegister(Metrics{Document: d}, guide, results)
 	families, err := registry.Gather()
 	if err != nil {
 		return err

@@ -80,8 +80,7 @@ func (q *queries) metric(name string, matchers ...string) string {
 	return fmt.Sprintf("%s{%s}", name, strings.Join(append([]string{fmt.Sprintf("job=%q", q.job)}, matchers...), ","))
 }
 
-// status selects the outcomes of controls, without the series that repeat one under its other id, as nodes of the
-// release 14af6f49 and nodes with alias_series do.
+// status selects the outcomes of controls. Nodes of 0.5.0 may repeat some under a second id, with the label alias_of.
 func (q *queries) status(matchers ...string) string {
 	return q.metric("hostcheck_check_status", append(matchers, `alias_of=""`)...)
 }
