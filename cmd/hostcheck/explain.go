@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	catalogue "github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -50,9 +49,6 @@ without a baseline, the fix depends on the finding, so only "hostcheck verify" p
 			controls := b.Controls
 			if len(args) > 0 {
 				c, ok := b.Find(args[0])
-				if !ok { // Baked and existing hosts may have different ids for it.
-					c, ok = b.Find(catalogue.Counterpart(args[0]))
-				}
 				if !ok {
 					err := fmt.Errorf("no control %q in this baseline", args[0])
 					return &exit{exitUsage, hints.With(err, "hostcheck explain lists the controls")}

@@ -1,6 +1,5 @@
 # The checks that `hostcheck verify` runs on a host that Strongroom did not bake, in the order of the guide. Their code
-# is in internal/catalogue/unmanaged. `same_as` names the control of baked hosts that means the same; a waiver or an alert
-# for either id covers both.
+# is in internal/catalogue/unmanaged. A check that means the same as a control of baked hosts has its id.
 checks:
   - id: server-found
     title: This host runs one Vault or OpenBao server
@@ -9,97 +8,86 @@ checks:
     rationale: >-
       Most recommendations can only be checked on a running server. A second server is another workload.
 
-  - id: server-unprivileged
+  - id: vault-service-account
     title: The server runs as a dedicated unprivileged account
     severity: must
     guide: [B1]
-    same_as: vault-service-account
     rationale: >-
       An attacker who controls the server's process has the rights of its account.
 
-  - id: server-files-protected
+  - id: vault-config-immutable
     title: Only root can change the server's program, scripts, unit and configuration
     severity: must
     guide: [B2]
-    same_as: vault-config-immutable
     rationale: >-
       An attacker who controls the server, or another account that can change these files, could otherwise replace
       them and stay. The vendors' packages make the server's account the owner of the configuration. The server may
       own its certificates.
 
-  - id: tls-only
+  - id: tls-plaintext-refused
     title: All listeners require TLS
     severity: must
     guide: [B3]
-    same_as: tls-plaintext-refused
     rationale: >-
       Without TLS, tokens can be read on the network. This also applies between a load balancer and the server.
 
-  - id: tls-certificate-usable
+  - id: tls-certificate-valid
     title: The server's certificate is valid and names a host
     severity: must
     guide: [B3]
-    same_as: tls-certificate-valid
     rationale: >-
       With an expired certificate, or one without names as in the vendors' packages, clients can only connect if they
       skip verification.
 
-  - id: tls-outgoing
+  - id: vault-seal-authenticated
     title: Connections to the storage and the seal use TLS with verification
     severity: must
     guide: [B3, B15]
-    same_as: vault-seal-authenticated
     rationale: >-
       An attacker on the network could otherwise read the credentials of these connections, or change the data.
 
-  - id: tls-hsts
+  - id: tls-headers-strict
     title: The web interface sends Strict-Transport-Security
     severity: should
     guide: [B3]
-    same_as: tls-headers-strict
     rationale: >-
       Browsers then never try an unencrypted connection first.
 
-  - id: memory-not-swapped
+  - id: memory-swap-off
     title: The server's memory cannot be swapped to a readable disk
     severity: must
     guide: [B4]
-    same_as: memory-swap-off
     rationale: >-
       Swapped pages can be read from the disk even after the server is sealed. No swap, locked memory,
       MemorySwapMax=0, encrypted swap and zram all prevent this.
 
-  - id: core-dumps-off
+  - id: memory-core-dumps-off
     title: Core dumps of the server are disabled
     severity: must
     guide: [B5]
-    same_as: memory-core-dumps-off
     rationale: >-
       A core dump contains the server's keys in plaintext. If core_pattern is a pipe, the kernel ignores the limit of
       the process. Debian's systemd-coredump ignores it too.
 
-  - id: kernel-crash-dumps-off
+  - id: memory-crash-kernel-absent
     title: Kernel crash dumps are disabled
     severity: should
     guide: [B5]
-    same_as: memory-crash-kernel-absent
     rationale: >-
       kdump saves the memory of all processes after a kernel panic.
 
-  - id: single-tenant
+  - id: tenancy-units-known
     title: The server is the only workload of this host
     severity: must
     guide: [B6]
-    same_as: tenancy-units-known
     rationale: >-
       Every other program adds to the attack surface. Services of the system, and agents for monitoring and logs, are
       accepted.
 
-  - id: firewall-inbound
+  - id: network-default-deny
     title: Inbound connections are denied by default
     severity: must
     guide: [B7]
-    same_as: network-default-deny
     rationale: >-
       A service that is started by mistake stays unreachable, also from the host's own networks and in a container.
       The loaded rules are evaluated, whichever program wrote them: nft, iptables, ufw or firewalld.
@@ -111,44 +99,39 @@ checks:
     rationale: >-
       This limits where a compromised server can send secrets.
 
-  - id: root-tokens-none
+  - id: api-root-tokens-none
     title: No root token exists
     severity: must
     guide: [B8]
-    same_as: api-root-tokens-none
     rationale: >-
       A root token has all rights and does not expire. It is meant for the initial setup and for emergencies.
 
-  - id: user-lockout-on
+  - id: api-user-lockout-effective
     title: User lockout is enabled
     severity: must
     guide: [B9]
-    same_as: api-user-lockout-effective
     rationale: >-
       It limits password guessing, and is on by default.
 
-  - id: audit-devices-enabled
+  - id: api-audit-devices-two
     title: Two audit devices are enabled
     severity: must
     guide: [B10]
-    same_as: api-audit-devices-two
     rationale: >-
       Without audit devices, access to secrets cannot be traced. With a single one, the server stops responding when
       that device fails.
 
-  - id: logs-managed
+  - id: logs-shipped
     title: Logs are rotated and sent to another system
     severity: should
     guide: [B11]
-    same_as: logs-shipped
     rationale: >-
       A full disk stops the server, and an attacker can change logs that are only on this host.
 
-  - id: shell-history-clean
+  - id: shell-history-absent
     title: Shell histories and home directories contain no secrets of the server
     severity: must
     guide: [B12, B21]
-    same_as: shell-history-absent
     rationale: >-
       Anyone who can read the file or its backup has the tokens and secrets that were typed. The CLI also stores the
       token of a login in ~/.vault-token.
@@ -182,11 +165,10 @@ checks:
     rationale: >-
       The data are encrypted, but their structure and size are not.
 
-  - id: config-secretless
+  - id: vault-config-secretless
     title: The configuration contains no plaintext secrets
     severity: must
     guide: [B16]
-    same_as: vault-config-secretless
     rationale: >-
       Anyone who can read the file, its backup or a bug report has the credentials of the seal or the storage.
 
@@ -198,28 +180,25 @@ checks:
       Keys that are stored beside the data undo its encryption, for anyone who gets the disk or a backup. A root token
       bypasses every policy.
 
-  - id: tls-strong
+  - id: tls-versions-new
     title: Old TLS versions and weak cipher suites are disabled
     severity: must
     guide: [B17]
-    same_as: tls-versions-new
     rationale: >-
       TLS 1.0 and 1.1 are broken. Without forward secrecy, recorded connections can be decrypted later with the
       server's key.
 
-  - id: plugins-protected
+  - id: plugin-directory-protected
     title: Only root can install plugins
     severity: must
     guide: [B18]
-    same_as: plugin-directory-protected
     rationale: >-
       A plugin runs with all rights of the server.
 
-  - id: config-deterministic
+  - id: vault-config-single
     title: Each setting is configured in one place
     severity: must
     guide: [B19]
-    same_as: vault-config-single
     rationale: >-
       The server merges the files of a directory in an undefined order, so that a restart can change which value
       applies. Environment variables override settings that the file still shows. Several files are fine as long as
@@ -234,28 +213,25 @@ checks:
       credentials of the seal, and audit logs show who uses which secret. The account of a program that sends the logs
       may read them.
 
-  - id: arguments-secretless
+  - id: process-secrets-absent
     title: No token or unseal key is on a command line
     severity: must
     guide: [B21]
-    same_as: process-secrets-absent
     rationale: >-
       Every account can read the command lines of all processes.
 
-  - id: leases-short
+  - id: vault-leases-bounded
     title: The lease TTLs that mounts inherit are at most 768h
     severity: should
     guide: [B23]
-    same_as: vault-leases-bounded
     rationale: >-
       A leaked token can be used until it expires. Roles and mounts should set much shorter TTLs than the server's
       default of 768h. A mount can also be tuned to longer ones, which this check does not see.
 
-  - id: remote-login-absent
+  - id: ssh-absent
     title: The host has no SSH server or other remote shell
     severity: should
     guide: [E1]
-    same_as: ssh-absent
     rationale: >-
       The guide recommends to operate the server through its API only. While SSH is available, its settings are
       checked too.
@@ -267,20 +243,18 @@ checks:
     rationale: >-
       Passwords can be guessed, and a login as root cannot be attributed to a person.
 
-  - id: server-sandboxed
+  - id: vault-privileges-confined
     title: The systemd unit sandboxes the server
     severity: should
     guide: [E2]
-    same_as: vault-privileges-confined
     rationale: >-
       This limits what a compromised server can do: write to system directories, read home directories, use devices,
       gain privileges.
 
-  - id: server-confined
+  - id: vault-apparmor-confined
     title: AppArmor or SELinux confines the server
     severity: should
     guide: [E4]
-    same_as: vault-apparmor-confined
     rationale: >-
       Mandatory access control applies whatever the permissions of a file are, and to root too.
 
@@ -291,27 +265,24 @@ checks:
     rationale: >-
       Each connection needs a file descriptor: with a limit of 1024, a busy server rejects clients.
 
-  - id: memory-locking-decided
+  - id: memory-lock-decided
     title: disable_mlock is set deliberately, and memory locking works if it is on
     severity: should
     guide: [E6, E7]
-    same_as: memory-lock-decided
     rationale: >-
       For integrated storage the guide recommends disable_mlock = true and no swap, for other storage locked memory.
 
-  - id: storage-own-partition
+  - id: data-partitions-own
     title: The storage directory is on its own partition
     severity: should
     guide: [E8]
-    same_as: data-partitions-own
     rationale: >-
       Logs that fill the disk then do not stop the server, and its data cannot fill the system's partition.
 
-  - id: policy-templates-strict
+  - id: vault-templates-strict
     title: Slashes are denied in templated policy paths
     severity: should
     guide: [E12]
-    same_as: vault-templates-strict
     rationale: >-
       Otherwise an identity with a slash in its name can match another path than its own (CVE-2026-5006). Vault
       ignores the setting before 2.0.4 (Enterprise: 1.21.9, 1.20.14 and 1.19.20), and OpenBao allows slashes before

@@ -11,6 +11,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// Layout is the layout in the profile of such a host.
+const Layout = "existing"
+
 // Check describes one check.
 type Check struct {
 	ID        string   `yaml:"id"`
@@ -18,8 +21,6 @@ type Check struct {
 	Severity  string   `yaml:"severity"`
 	Guide     []string `yaml:"guide"`
 	Rationale string   `yaml:"rationale"`
-	// SameAs is the id of the control of baked hosts that means the same, if there is one.
-	SameAs string `yaml:"same_as"`
 	// Procedure tells people what to do, for a recommendation that cannot be verified on a host.
 	Procedure string `yaml:"procedure"`
 }
@@ -41,18 +42,3 @@ var parsed = sync.OnceValue(func() []Check {
 	}
 	return file.Checks
 })
-
-// Counterpart returns the other id of a check or control that has two, and "" for any other id.
-func Counterpart(id string) string {
-	for _, c := range Checks() {
-		switch id {
-		case c.ID:
-			return c.SameAs
-		case c.SameAs:
-			if id != "" {
-				return c.ID
-			}
-		}
-	}
-	return ""
-}

@@ -90,7 +90,7 @@ func ParseWaivers(file string, content []byte) (*Waivers, error) {
 }
 
 // procedureInCloud maps a control to the procedure that takes its place in a cloud. A file may still waive the control, because it serves other
-// platforms too, or was written for an earlier release.
+// platforms too, or was written for 0.5.0.
 var procedureInCloud = map[string]string{
 	"data-encrypted":          "data-encrypted-by-provider",
 	"firmware-secure-boot-on": "firmware-boot-by-provider",
@@ -111,15 +111,12 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 			continue
 		}
 		waiver := e.Waiver
-		c, known := b.Find(e.Control)
-		if other := existing.Counterpart(e.Control); !known && other != "" {
-			// One file can serve baked and existing hosts. If it names both ids, the baseline's own counts.
-			waiver.Control = other
-			c, known = b.Find(other)
-			if known && slices.ContainsFunc(w.entries, func(e waiverEntry) bool { return e.Control == other }) {
-				continue
-			}
+		waiver.Control = b.waivedID(e.Control)
+		isSuperseded := waiver.Control != e.Control && w.names(waiver.Control)
+		if isSuperseded {
+			continue
 		}
+		c, known := b.Find(waiver.Control)
 		switch {
 		case !known:
 			complain("this profile has no such control; list them with imagebuild controls, or on a host with hostcheck explain")
@@ -135,6 +132,18 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 	}
 	b.Notices = append(b.Notices, w.notices...)
 	return b.setWaivers(all)
+}
+
+// waivedID translates the old id of a check, unless a site has given that id to a control of its own.
+func (b *Baseline) waivedID(id string) string {
+	if _, known := b.Find(id); known {
+		return id
+	}
+	return existing.CurrentID(id)
+}
+
+func (w *Waivers) names(id string) bool {
+	return slices.ContainsFunc(w.entries, func(e waiverEntry) bool { return e.Control == id })
 }
 
 // setWaivers validates and sorts the waivers.

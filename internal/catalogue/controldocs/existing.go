@@ -14,21 +14,18 @@ func (r *reference) existingHosts() {
 
 On a host that Strongroom did not bake, ` + "`hostcheck verify`" + ` runs these checks instead of the controls above. They
 examine effects, however those were achieved, and keep no server down: a failed **must** check only sets the exit
-status. Where a check means the same as a control, a waiver or an alert for either id covers both.
+status. A check that means the same as a control has its id, so one waiver or alert covers both.
 [Check a Vault host](../docs/existing/check.md) describes the command.
 
-| check | severity | guide | what it requires, and why | same as |
-|---|---|---|---|---|
+| check | severity | guide | what it requires, and why |
+|---|---|---|---|
 `)
 	for _, c := range existing.Checks() {
-		severity, why, same := c.Severity, c.Rationale, "–"
+		severity, why := c.Severity, c.Rationale
 		if c.Procedure != "" {
 			severity, why = "procedure", why+" What to do: "+c.Procedure+"."
 		}
-		if c.SameAs != "" {
-			same = fmt.Sprintf("[%s](#%[1]s)", c.SameAs)
-		}
-		fmt.Fprintf(r, "| %s | %s | %s | **%s.** %s | %s |\n",
-			code(c.ID), severity, strings.Join(c.Guide, ", "), cell(prose(c.Title)), cell(prose(why)), same)
+		fmt.Fprintf(r, "| %s | %s | %s | **%s.** %s |\n",
+			code(c.ID), severity, strings.Join(c.Guide, ", "), cell(prose(c.Title)), cell(prose(why)))
 	}
 }

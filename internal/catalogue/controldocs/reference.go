@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
@@ -219,9 +218,6 @@ func (r *reference) control(c control.Control) {
 		fmt.Fprintf(r, "\nOnly where %s.\n", strings.Join(parts, " and "))
 	}
 	r.states(c)
-	if other := existing.Counterpart(c.ID); other != "" {
-		fmt.Fprintf(r, "\nOn [existing hosts](#checks-of-existing-hosts), the check %s means the same.\n", code(other))
-	}
 	fmt.Fprintf(r, "\n*Why:* %s\n", prose(c.Rationale))
 	if c.Fix != "" {
 		fmt.Fprintf(r, "\n*Fix:* %s\n", prose(c.Fix))

@@ -48,6 +48,7 @@ func ReadJSON(r io.Reader) (*Document, error) {
 		return nil, fmt.Errorf("cannot decode report: %w", err)
 	}
 	d.fill()
+	d.renameChecks()
 	return &d, nil
 }
 

@@ -68,7 +68,7 @@ func capabilityNames(set uint64) []string {
 var fileKeeper = regexp.MustCompile(`^/system\.slice/(hostcheck-audit|hostcheck-syslog|strongroom-rotate|[^/]+\.slice/hostcheck-raft@[^/]+)\.service$`)
 
 var unprivileged = check{
-	id: "server-unprivileged",
+	id: "vault-service-account",
 	verify: func(r *run) {
 		processes, err := r.Processes()
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 const needsToken = "needs a token in the variable VAULT_TOKEN: sudo --preserve-env=VAULT_TOKEN hostcheck verify"
 
 var rootTokens = check{
-	id: "root-tokens-none",
+	id: "api-root-tokens-none",
 	verify: func(r *run) {
 		r.api(new(resource.RootTokens), "# the one in use: "+r.client()+" token revoke -self",
 			fmt.Sprintf("# others: %s list auth/token/accessors, %[1]s token lookup -accessor ACCESSOR, %[1]s token revoke -accessor ACCESSOR", r.client()))

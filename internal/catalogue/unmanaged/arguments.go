@@ -11,7 +11,7 @@ import (
 )
 
 var argumentsClean = check{
-	id: "arguments-secretless",
+	id: "process-secrets-absent",
 	verify: func(r *run) {
 		const source, want = "/proc/*/cmdline", "no tokens or unseal keys"
 		processes, err := r.Processes()

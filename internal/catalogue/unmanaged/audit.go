@@ -18,7 +18,7 @@ import (
 const neededDevices = 2
 
 var auditDevices = check{
-	id: "audit-devices-enabled",
+	id: "api-audit-devices-two",
 	verify: func(r *run) {
 		if len(r.servers) == 0 {
 			return

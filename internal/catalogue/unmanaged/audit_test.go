@@ -36,7 +36,7 @@ func TestAuditDevicesAreExamined(t *testing.T) {
 	hasSyslog := func(m *machine) { m.Special("/dev/log", fs.ModeSocket|0o666) }
 	open := holdsOpen(journal, a, b)
 	beside := func(d ...host.AuditDevice) func(*machine) { return both(open, withDevices(append(d, first)...)) }
-	expect(t, "audit-devices-enabled", []finding{
+	expect(t, "api-audit-devices-two", []finding{
 		{"two files", beside(second), control.Pass, "", ""},
 		{"a file and syslog", both(beside(syslog), hasSyslog), control.Pass, "", ""},
 		{"syslog without its socket", beside(syslog), control.Fail, "has no /dev/log", ""},
@@ -85,7 +85,7 @@ func TestLockoutIsMetOnlyIfAllOfItWasSeen(t *testing.T) {
 			m.process.Variables = map[string]string{"VAULT_DISABLE_USER_LOCKOUT": value}
 		})
 	}
-	expect(t, "user-lockout-on", []finding{
+	expect(t, "api-user-lockout-effective", []finding{
 		{"no token", func(*machine) {}, control.Pending, "needs a token", ""},
 		{"sealed", func(m *machine) { m.api = host.ErrSealed }, control.Pending, "not unsealed", ""},
 		{"the defaults", methods(nil), control.Pass, "", ""},

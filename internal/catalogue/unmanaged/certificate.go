@@ -12,7 +12,7 @@ import (
 )
 
 var certificateUsable = check{
-	id: "tls-certificate-usable",
+	id: "tls-certificate-valid",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, l listener) {
 			c, now := l.seen.Certificate, l.seen.Checked

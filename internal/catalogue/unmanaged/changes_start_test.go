@@ -62,36 +62,36 @@ var startChanges = []change{
 	{"storage-closed", "stopped, with a path below its home", both(stoppedServer, configured("/opt/vault/data", "./data"),
 		func(m *machine) { m.unit["User"], m.unit["WorkingDirectory"] = "vault", "~" }), control.Pass, "/opt/vault/data"},
 
-	{"server-files-protected", "owns the settings of OpenRC", both(withoutUnit, openRC, openRCSettings(""),
+	{"vault-config-immutable", "owns the settings of OpenRC", both(withoutUnit, openRC, openRCSettings(""),
 		func(m *machine) { m.Chown("/etc/conf.d/vault", 998, 998) }), control.Fail, "chown root /etc/conf.d/vault"},
-	{"server-files-protected", "runs as a person, in that person's home", func(m *machine) {
+	{"vault-config-immutable", "runs as a person, in that person's home", func(m *machine) {
 		m.process.UIDs, m.process.Arguments[2] = [4]uint64{1000, 1000, 1000, 1000}, "-config=/home/admin/vault.hcl"
 		m.File("/home/admin/vault.hcl", hardenedConfig).Chown("/home/admin", 1000, 1000)
 	}, control.Fail, "# move the files out of /home/admin"},
-	{"server-files-protected", "configuration in /tmp", func(m *machine) {
+	{"vault-config-immutable", "configuration in /tmp", func(m *machine) {
 		m.process.Arguments[2] = "-config=/tmp/vault.hcl"
 		m.Directory("/tmp", 0o777|fs.ModeSticky).File("/tmp/vault.hcl", hardenedConfig)
 	}, control.Fail, "every account can create it"},
-	{"server-sandboxed", "under OpenRC", both(withoutUnit, openRC, openRCSettings("")), control.Fail, "started by an init script"},
-	{"server-sandboxed", "in a snap", both(inSnap("1"), func(m *machine) { m.unit["NoNewPrivileges"] = "no" }),
+	{"vault-privileges-confined", "under OpenRC", both(withoutUnit, openRC, openRCSettings("")), control.Fail, "started by an init script"},
+	{"vault-privileges-confined", "in a snap", both(inSnap("1"), func(m *machine) { m.unit["NoNewPrivileges"] = "no" }),
 		control.Fail, "# first check that /usr/bin/snap works"},
-	{"server-unprivileged", "root in a snap", both(asRoot, inSnap("1")), control.Fail, "\n# User=vault"},
-	{"server-unprivileged", "root without a unit", both(asRoot, withoutUnit), control.Fail, "\n# chown -R"},
-	{"server-unprivileged", "root with a log among those of others", both(asRoot, keepsLog("/var/log/audit.log")),
+	{"vault-service-account", "root in a snap", both(asRoot, inSnap("1")), control.Fail, "\n# User=vault"},
+	{"vault-service-account", "root without a unit", both(asRoot, withoutUnit), control.Fail, "\n# chown -R"},
+	{"vault-service-account", "root with a log among those of others", both(asRoot, keepsLog("/var/log/audit.log")),
 		control.Fail, "chown -R vault:vault /opt/vault/data\n"},
 	{"updates-active", "in a snap", inSnap("1"), control.Pass, ""},
 	{"updates-active", "in a snap that was refreshed", inSnap("2"), control.Fail, "now leads to /snap/vault/2/bin/vault"},
 
-	{"config-secretless", "unseal key in a script", afterStart("vault operator unseal " + share), control.Fail, "in line 2"},
-	{"config-secretless", "unseal key in a variable", afterStart("K=" + share + "\nvault operator unseal $K"), control.Fail, "in line 2"},
-	{"config-secretless", "unseal key from elsewhere", afterStart("vault operator unseal $(cat /root/k)"), control.Unknown, "unseals"},
-	{"config-secretless", "script without secrets", afterStart("# do not unseal here\nvault status"), control.Pass, ""},
-	{"config-secretless", "unseal key in a unit of its own", func(m *machine) {
+	{"vault-config-secretless", "unseal key in a script", afterStart("vault operator unseal " + share), control.Fail, "in line 2"},
+	{"vault-config-secretless", "unseal key in a variable", afterStart("K=" + share + "\nvault operator unseal $K"), control.Fail, "in line 2"},
+	{"vault-config-secretless", "unseal key from elsewhere", afterStart("vault operator unseal $(cat /root/k)"), control.Unknown, "unseals"},
+	{"vault-config-secretless", "script without secrets", afterStart("# do not unseal here\nvault status"), control.Pass, ""},
+	{"vault-config-secretless", "unseal key in a unit of its own", func(m *machine) {
 		m.File("/etc/systemd/system/unseal.service", "[Service]\nExecStart=/usr/bin/vault operator unseal "+share+"\n").
 			SetUnits(host.UnitStatus{Name: "unseal.service"}).
 			SetUnit(host.Unit{Name: "unseal.service", Properties: map[string]string{"FragmentPath": "/etc/systemd/system/unseal.service"}})
 	}, control.Fail, "unseal.service"},
-	{"config-secretless", "secret in the unit's environment", func(m *machine) { m.unit["Environment"] = "A=b AWS_SECRET_ACCESS_KEY=c2VjcmV0" },
+	{"vault-config-secretless", "secret in the unit's environment", func(m *machine) { m.unit["Environment"] = "A=b AWS_SECRET_ACCESS_KEY=c2VjcmV0" },
 		control.Fail, "AWS_SECRET_ACCESS_KEY"},
 	{"secret-files-closed", "an account whose id changes", func(m *machine) {
 		m.unit["DynamicUser"] = "yes"

@@ -17,7 +17,7 @@ import (
 )
 
 // Layout of the profile of a host that Strongroom did not make.
-const Layout = "existing"
+const Layout = catalogue.Layout
 
 // check verifies one effect that the guide wants. Its title, reason and severity are in hardening/existing.
 type check struct {

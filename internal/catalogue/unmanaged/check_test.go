@@ -40,7 +40,7 @@ func TestHardened(t *testing.T) {
 		switch {
 		case c.Procedural() || id == "ssh-hardened":
 			want = []control.Outcome{control.NotApplicable}
-		case id == "root-tokens-none" || id == "user-lockout-on" || id == "audit-devices-enabled":
+		case id == "api-root-tokens-none" || id == "api-user-lockout-effective" || id == "api-audit-devices-two":
 			want = []control.Outcome{control.Pending}
 		}
 		if all := verify(t, c, h); !slices.Contains(want, control.Worst(all)) {
@@ -76,9 +76,9 @@ func TestHardenedOtherwise(t *testing.T) {
 	for id, c := range controls(t) {
 		want := []control.Outcome{control.Pass, control.Pending, control.NotApplicable}
 		switch id {
-		case "remote-login-absent":
+		case "ssh-absent":
 			want = []control.Outcome{control.Fail}
-		case "server-supported", "policy-templates-strict": // the listener requires a client certificate, and no package tells the version
+		case "server-supported", "vault-templates-strict": // the listener requires a client certificate, and no package tells the version
 			want = []control.Outcome{control.Unknown}
 		}
 		if all := verify(t, c, h); !slices.Contains(want, control.Worst(all)) {

@@ -9,7 +9,7 @@ import (
 )
 
 var peersVerified = check{
-	id: "tls-outgoing",
+	id: "vault-seal-authenticated",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const want = "TLS with verification, or connections on this host only"

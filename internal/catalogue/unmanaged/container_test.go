@@ -57,7 +57,7 @@ func TestContainers(t *testing.T) {
 			t.Errorf("%s: the file in memory is %s", c.group, got)
 		}
 		for id, want := range map[string]control.Outcome{
-			"single-tenant": control.Fail, "server-sandboxed": control.Pass, "server-files-protected": control.Pass, "storage-closed": control.Pass, "secret-files-closed": control.Pass,
+			"tenancy-units-known": control.Fail, "vault-privileges-confined": control.Pass, "vault-config-immutable": control.Pass, "storage-closed": control.Pass, "secret-files-closed": control.Pass,
 		} {
 			if all := verify(t, controls(t)[id], h); control.Worst(all) != want {
 				t.Errorf("%s: %s is not %s:\n%s", c.group, id, want, text(all))
@@ -65,7 +65,7 @@ func TestContainers(t *testing.T) {
 		}
 		// On the host the container's account has another name, or none.
 		m.Chown("/etc/vault prod/vault.hcl", 998, 0).Chmod("/etc/vault prod/vault.hcl", 0o600)
-		if all := verify(t, controls(t)["server-files-protected"], h); !strings.Contains(text(all), "chgrp 998 ") {
+		if all := verify(t, controls(t)["vault-config-immutable"], h); !strings.Contains(text(all), "chgrp 998 ") {
 			t.Errorf("%s: no fix with the number of the group:\n%s", c.group, text(all))
 		}
 	}

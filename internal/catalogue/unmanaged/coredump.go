@@ -16,7 +16,7 @@ import (
 const page = 4096
 
 var noCoreDumps = check{
-	id: "core-dumps-off",
+	id: "memory-core-dumps-off",
 	verify: func(r *run) {
 		b, err := r.ReadFile(corePattern)
 		if err != nil {
@@ -116,7 +116,7 @@ func limitText(v uint64) string {
 var crashSwitches = []string{"/sys/kernel/kexec_crash_loaded", "/sys/kernel/kexec/crash_loaded", "/sys/kernel/fadump/registered"}
 
 var noCrashKernel = check{
-	id: "kernel-crash-dumps-off",
+	id: "memory-crash-kernel-absent",
 	verify: func(r *run) {
 		const want = "no crash kernel"
 		for i, source := range crashSwitches {

@@ -11,7 +11,7 @@ import (
 )
 
 var filesProtected = check{
-	id: "server-files-protected",
+	id: "vault-config-immutable",
 	verify: func(r *run) {
 		r.withRights(func(x *rights) {
 			unit, err := r.unitFiles(x.s)
@@ -27,7 +27,7 @@ var filesProtected = check{
 }
 
 var pluginsProtected = check{
-	id: "plugins-protected",
+	id: "plugin-directory-protected",
 	verify: func(r *run) {
 		r.withRights(func(x *rights) {
 			dir := x.s.Setting("plugin_directory")

@@ -12,7 +12,7 @@ import (
 const unusedDenied = "unused ports denied"
 
 var inboundDenied = check{
-	id: "firewall-inbound",
+	id: "network-default-deny",
 	verify: func(r *run) {
 		f, err := r.firewall()
 		if err != nil {

@@ -64,7 +64,7 @@ func TestAFirewallWithGapsDoesNotPass(t *testing.T) {
 				{Name: "input", Type: "filter", Hook: "input", Policy: c.policy, Rules: []string{c.rule}},
 				{Name: "forward", Type: "filter", Hook: "forward", Policy: "drop"},
 			}}}})
-		if found := verify(t, controls(t)["firewall-inbound"], h); control.Worst(found) != c.want {
+		if found := verify(t, controls(t)["network-default-deny"], h); control.Worst(found) != c.want {
 			t.Errorf("policy %s with %s is not %s:\n%s", c.policy, c.rule, c.want, text(found))
 		}
 	}
@@ -83,7 +83,7 @@ func TestOtherMachinesAreNotTakenForContainers(t *testing.T) {
 			netconf.Link{Name: "docker0", Kind: "bridge", Addresses: address("172.17.0.1/16")},
 			netconf.Link{Name: "eth1", Master: "virbr1"},
 			netconf.Link{Name: "virbr1", Kind: "bridge", Addresses: address("10.0.0.2/24")})
-		if found := verify(t, controls(t)["firewall-inbound"], h); control.Worst(found) != control.Fail {
+		if found := verify(t, controls(t)["network-default-deny"], h); control.Worst(found) != control.Fail {
 			t.Errorf("%s is no finding:\n%s", rule, text(found))
 		}
 	}
@@ -95,7 +95,7 @@ func TestBannedAddressesAreReadOnlyOnce(t *testing.T) {
 	for i := range bans {
 		rules = append(rules, fmt.Sprintf("ip saddr 11.%d.%d.7 counter reject", i/256, i%256))
 	}
-	inbound := controls(t)["firewall-inbound"]
+	inbound := controls(t)["network-default-deny"]
 	for policy, want := range map[string]control.Outcome{"drop": control.Pass, "accept": control.Fail} {
 		h := hardened().host(t).SetRuleset(inputRules(policy, rules...))
 		var found []control.Observation
@@ -126,7 +126,7 @@ func TestAContainerThatTheHostDoesNotRouteIsUnknown(t *testing.T) {
 		m.process.Namespaces = map[string]string{"net": "2"}
 		m.Symlink("/proc/self/ns/net", "net:[1]").File("/proc/700/net/fib_trie", "|-- 192.0.2.9\n/32 host LOCAL\n")
 	}
-	for _, id := range []string{"firewall-inbound", "firewall-outbound"} {
+	for _, id := range []string{"network-default-deny", "firewall-outbound"} {
 		expect(t, id, []finding{
 			{"macvlan", onTheLAN, control.Unknown, "does not route its address 192.0.2.9", ""},
 			{"pasta", both(onTheLAN, runs(50, 1, "pasta", 998, "/")), control.Pass, "", ""},
@@ -136,7 +136,7 @@ func TestAContainerThatTheHostDoesNotRouteIsUnknown(t *testing.T) {
 
 func TestTheFixForTheFirewallClosesNothingThatIsInUse(t *testing.T) {
 	ufw := func(m *machine) { m.Special("/usr/sbin/ufw", 0o755) }
-	expect(t, "firewall-inbound", []finding{
+	expect(t, "network-default-deny", []finding{
 		{"a listener that is not in the file", both(noRules, withSockets("0.0.0.0:8200", "0.0.0.0:8100")), control.Fail, "{ 8100, 8200, 8201 }", ""},
 		{"the cluster's port of each listener", both(noRules, addListener("address = \"{{ GetPrivateIP }}:443\"\ncluster_address = \":9000\"")),
 			control.Fail, "{ 443, 8200, 8201, 9000 }", ""},
@@ -168,7 +168,7 @@ func TestNftLoadsThePrintedRules(t *testing.T) {
 		if err := os.MkdirAll(dir+"/systemd/system", 0o700); err != nil {
 			t.Fatal(err)
 		}
-		fix := strings.ReplaceAll(fixOf(t, "firewall-inbound", m)+fixOf(t, "firewall-outbound", m), "/etc/", dir+"/")
+		fix := strings.ReplaceAll(fixOf(t, "network-default-deny", m)+fixOf(t, "firewall-outbound", m), "/etc/", dir+"/")
 		script := "systemctl() { :; }\n" + fix + fix + "nft -f " + dir + "/vault-output.nft\nnft list ruleset"
 		out, err := nstest.Command(t.Context(), nstest.Net, "sh", "-eu", "-c", script).CombinedOutput()
 		if err != nil || strings.Count(string(out), "policy drop") != 2 {

@@ -26,7 +26,7 @@ func TestRulesThatOnlyLookClosedDoNotPass(t *testing.T) {
 		fill         = "unknown(dynset seen ip saddr); "
 	)
 	address := func(text string) []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix(text)} }
-	inbound := controls(t)["firewall-inbound"]
+	inbound := controls(t)["network-default-deny"]
 	for want, rulesets := range map[control.Outcome][]string{
 		control.Fail: {
 			"tcp dport { 10000-13000, 20000-23000 } accept",
@@ -84,7 +84,7 @@ func TestRulesThatOnlyLookClosedDoNotPass(t *testing.T) {
 }
 
 func TestWorkGrowsLinearlyWithSourcePorts(t *testing.T) {
-	inbound := controls(t)["firewall-inbound"]
+	inbound := controls(t)["network-default-deny"]
 	for name, rules := range map[string]func(int) []string{
 		"rules": func(n int) []string { return numbered("udp sport %[1]d udp dport %[1]d accept", n) },
 		"a set": func(n int) []string {

@@ -14,14 +14,14 @@ import (
 // The commands that change the configuration make the check pass, whatever the file looks like, also when run twice.
 func TestFixesOfTheConfiguration(t *testing.T) {
 	for _, c := range []change{
-		{check: "policy-templates-strict", name: "not set", make: configured("deny_slash_in_templated_paths = true\n", "")},
-		{check: "policy-templates-strict", name: "no newline at the end", make: func(m *machine) {
+		{check: "vault-templates-strict", name: "not set", make: configured("deny_slash_in_templated_paths = true\n", "")},
+		{check: "vault-templates-strict", name: "no newline at the end", make: func(m *machine) {
 			m.config = strings.TrimSpace(strings.Replace(m.config, "deny_slash_in_templated_paths = true\n", "", 1))
 		}},
-		{check: "policy-templates-strict", name: "false", make: configured("paths = true", "paths=false # for now")},
-		{check: "leases-short", name: "a year", make: configured("ui = true", "ui = true\n\tmax_lease_ttl  =  \"8760h\"")},
-		{check: "memory-locking-decided", name: "false", make: configured("disable_mlock = true", "disable_mlock = false")},
-		{check: "tls-only", name: "plain address", make: configured("https://vault", "http://vault")},
+		{check: "vault-templates-strict", name: "false", make: configured("paths = true", "paths=false # for now")},
+		{check: "vault-leases-bounded", name: "a year", make: configured("ui = true", "ui = true\n\tmax_lease_ttl  =  \"8760h\"")},
+		{check: "memory-lock-decided", name: "false", make: configured("disable_mlock = true", "disable_mlock = false")},
+		{check: "tls-plaintext-refused", name: "plain address", make: configured("https://vault", "http://vault")},
 	} {
 		t.Run(c.check+"/"+c.name, func(t *testing.T) {
 			m := hardened()
@@ -69,15 +69,15 @@ func TestFixesQuoteNames(t *testing.T) {
 		}
 	}
 	for check, change := range map[string]func(*machine){
-		"plugins-protected": both(configured("ui = true", `plugin_directory = "/opt/plugins"`), func(m *machine) {
+		"plugin-directory-protected": both(configured("ui = true", `plugin_directory = "/opt/plugins"`), func(m *machine) {
 			m.File("/opt/plugins/"+hostile, "").Chown("/opt/plugins/"+hostile, 998, 998)
 		}),
-		"logs-managed":          keepsLog("/var/log/" + hostile),
-		"storage-closed":        storedIn("/opt/"),
-		"storage-own-partition": both(storedIn("/opt/"), func(m *machine) { m.SetMounts(host.Mount{Point: "/", Source: "/dev/vda1"}) }),
-		"server-unprivileged":   both(storedIn("/opt/"), asRoot),
-		"server-sandboxed":      both(storedIn("/home/"), unset("ProtectHome")),
-		"tls-certificate-usable": func(m *machine) {
+		"logs-shipped":              keepsLog("/var/log/" + hostile),
+		"storage-closed":            storedIn("/opt/"),
+		"data-partitions-own":       both(storedIn("/opt/"), func(m *machine) { m.SetMounts(host.Mount{Point: "/", Source: "/dev/vda1"}) }),
+		"vault-service-account":     both(storedIn("/opt/"), asRoot),
+		"vault-privileges-confined": both(storedIn("/home/"), unset("ProtectHome")),
+		"tls-certificate-valid": func(m *machine) {
 			m.listener.Certificate.DNSNames = nil
 			m.config = strings.ReplaceAll(m.config, "/opt/vault/tls/tls.", "/"+inHCL)
 		},

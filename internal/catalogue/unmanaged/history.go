@@ -14,7 +14,7 @@ import (
 )
 
 var historiesClean = check{
-	id: "shell-history-clean",
+	id: "shell-history-absent",
 	verify: func(r *run) {
 		homes, err := r.homes()
 		if err != nil {

@@ -53,7 +53,7 @@ var (
 
 func historyFindings(t *testing.T, h host.Host) []control.Observation {
 	t.Helper()
-	return verify(t, controls(t)["shell-history-clean"], h)
+	return verify(t, controls(t)["shell-history-absent"], h)
 }
 
 func withHistory(t *testing.T, commands ...string) host.Host {

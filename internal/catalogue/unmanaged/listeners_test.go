@@ -97,7 +97,7 @@ const certificateFiles = "tls_cert_file = \"/opt/vault/tls/tls.crt\"\ntls_key_fi
 
 func TestListenersAreTheSocketsOfTheProcess(t *testing.T) {
 	second := both(withSockets("0.0.0.0:8200", "192.0.2.2:8100"), answers("192.0.2.2:8100", plainListener))
-	expect(t, "tls-only", []finding{
+	expect(t, "tls-plaintext-refused", []finding{
 		{"a socket that is not in the file", second, control.Fail, "a reload does not close a listener", "sed "},
 		{"the fix edits the second listener only", both(second, addListener("address = \"192.0.2.2:8100\"\ntls_disable = 1\n"+certificateFiles)),
 			control.Fail, "~tls_disable = false~1", ""},
@@ -137,7 +137,7 @@ func TestCertificatesAreJudgedByTheirLifetime(t *testing.T) {
 			c.NotBefore = c.NotAfter.Add(-lifetime)
 		}
 	}
-	expect(t, "tls-certificate-usable", []finding{
+	expect(t, "tls-certificate-valid", []finding{
 		{"six days, just issued", valid(6*day, 6*day), control.Pass, "for 14 hours", ""},
 		{"six days, two left", valid(6*day, 2*day), control.Pass, "", ""},
 		{"six days, an hour left", valid(6*day, time.Hour), control.Fail, "subjectAltName=DNS:vault.example.net", ""},
@@ -147,13 +147,13 @@ func TestCertificatesAreJudgedByTheirLifetime(t *testing.T) {
 		{"the issuer has expired", func(m *machine) { m.listener.Certificate.IssuerNotAfter = m.listener.Checked.Add(-day) },
 			control.Fail, "its issuer's certificate expired", ""},
 		{"it hangs up", hangsUp, control.Unknown, "without an answer", ""},
-		{"no TLS", plaintext, control.Fail, "see tls-only", ""},
+		{"no TLS", plaintext, control.Fail, "see tls-plaintext-refused", ""},
 	})
 }
 
 func TestWeakProtocolsOfOneListener(t *testing.T) {
 	old := func(m *machine) { m.listener.Versions[0].Accepted = true }
-	expect(t, "tls-strong", []finding{
+	expect(t, "tls-versions-new", []finding{
 		{"it hangs up", hangsUp, control.Unknown, "without an answer", ""},
 		{"it hangs up, and the file allows TLS 1.0", both(hangsUp, inListener(`tls_min_version = "tls10"`)), control.Fail, `"tls12"`, ""},
 		{"one handshake is not answered", func(m *machine) { m.listener.HungUp = "EOF" }, control.Unknown, "EOF", ""},
@@ -169,7 +169,7 @@ func TestTheValueOfStrictTransportSecurityCounts(t *testing.T) {
 	noResponse := func(m *machine) { m.listener.Health = host.Health{Error: "remote error: tls: certificate required"} }
 	revoked := inListener(`custom_response_headers { "default" = { "Strict-Transport-Security" = ["max-age=0"] } }`)
 	sendsZero := func(m *machine) { m.listener.Health.HSTS = "max-age=0" }
-	expect(t, "tls-hsts", []finding{
+	expect(t, "tls-headers-strict", []finding{
 		{"max-age=0", both(revoked, sendsZero), control.Fail, "got max-age=0", "sed "},
 		{"client certificates and the default", noResponse, control.Pass, "the server's default", ""},
 		{"client certificates and max-age=0", both(noResponse, revoked), control.Fail, "set by the configuration", ""},

@@ -22,7 +22,7 @@ const (
 var lockoutTypes = []string{"approle", "ldap", "userpass"}
 
 var lockout = check{
-	id: "user-lockout-on",
+	id: "api-user-lockout-effective",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			source, weak := strings.Join(s.Paths, ", ")+" user_lockout", s.weakLockout()

@@ -12,7 +12,7 @@ import (
 )
 
 var noRemoteLogin = check{
-	id: "remote-login-absent",
+	id: "ssh-absent",
 	verify: func(r *run) {
 		const source, want = "SSH", "no daemon"
 		logins, err := r.remoteLogins()

@@ -104,7 +104,7 @@ func TestTheFixForSSHIsACommandOnlyIfEverybodyKeepsAWayIn(t *testing.T) {
 }
 
 func TestOtherWaysToLogIn(t *testing.T) {
-	expect(t, "remote-login-absent", []finding{
+	expect(t, "ssh-absent", []finding{
 		{"telnet", withSocket("telnet", "23", "/usr/sbin/tcpd"), control.Fail, "stop telnet.socket", ""},
 		{"sshd behind a socket of another name", withSocket("rescue", "2222", "/usr/sbin/sshd"), control.Fail, "--now rescue.socket", ""},
 		{"a socket of another program", withSocket("metrics", "9100", "/usr/bin/exporter"), control.Pass, "", ""},
@@ -140,13 +140,13 @@ var (
 )
 
 func TestAllChecksKnowTheSameWaysToLogIn(t *testing.T) {
-	expect(t, "single-tenant", []finding{
+	expect(t, "tenancy-units-known", []finding{
 		{"a shell in a session", ssmSession, control.Pass, "", ""},
 		{"a program that a session left behind", both(ssmAgent, runs(60, 1, "redis", 1001, ssmGroup)), control.Fail, "redis", "disable"},
 		{"Tailscale", tailscale, control.Pass, "", ""},
 	})
 	expect(t, "ssh-hardened", []finding{{"Session Manager has no passwords", ssmSession, control.NotApplicable, "IAM", ""}})
-	expect(t, "server-sandboxed", []finding{
+	expect(t, "vault-privileges-confined", []finding{
 		{"a server that was started in a session", func(m *machine) { m.process.ControlGroup, m.unit = ssmGroup, nil },
 			control.Fail, "a systemd service of its own", "amazon-ssm-agent.service.d"},
 	})

@@ -22,7 +22,7 @@ var openSSH = &loginWay{daemons: "sshd sshd-session", helpers: "sshd-auth sftp-s
 
 const loginShells = "login su ash bash fish ksh sh dash zsh"
 
-// loginWays is the list that all checks share. Each entry is a finding of remote-login-absent, is no tenant, and has a
+// loginWays is the list that all checks share. Each entry is a finding of ssh-absent, is no tenant, and has a
 // unit that no fix may change.
 var loginWays = []*loginWay{
 	openSSH,

@@ -17,7 +17,7 @@ import (
 )
 
 var logsManaged = check{
-	id: "logs-managed",
+	id: "logs-shipped",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			for _, log := range r.openLogs(s) {

@@ -25,7 +25,7 @@ func fixOf(t *testing.T, check string, m *machine) string {
 
 func TestSwapThatOnlyLooksSafe(t *testing.T) {
 	partition := withSwap("/dev/sda5", "partition")
-	expect(t, "memory-not-swapped", []finding{
+	expect(t, "memory-swap-off", []finding{
 		{"dm-integrity", both(withSwap("/dev/dm-1", "partition"), withFile("/sys/class/block/dm-1/dm/uuid", "CRYPT-INTEGRITY-swap\n")),
 			control.Fail, "/dev/dm-1", ""},
 		{"pages from before the limit", both(partition, withFile("/sys/fs/cgroup"+group+"/memory.swap.max", "0\n"), func(m *machine) {
@@ -49,7 +49,7 @@ func TestTheFixForSwapLeavesEncryptedSwapAlone(t *testing.T) {
 	if err := os.WriteFile(file, []byte(fstab), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fix := strings.ReplaceAll(fixOf(t, "memory-not-swapped", m), "/etc/fstab", file)
+	fix := strings.ReplaceAll(fixOf(t, "memory-swap-off", m), "/etc/fstab", file)
 	script := "systemctl() { :; }\nswapoff() { [ \"$*\" = /dev/sda5 ]; }\n" + fix + fix
 	if out, err := exec.Command("sh", "-eu", "-c", script).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s\n%s", err, out, fix)
@@ -67,7 +67,7 @@ func TestCoreDumpsThatIgnoreTheLimit(t *testing.T) {
 			m.process.Environment, m.process.Variables = []string{"GOTRACEBACK"}, map[string]string{"GOTRACEBACK": value}
 		}
 	}
-	expect(t, "core-dumps-off", []finding{
+	expect(t, "memory-core-dumps-off", []finding{
 		{"systemd-coredump is told the limit", pattern("|/lib/systemd/systemd-coredump %P %u %g %s %t %c %h"), control.Pass, "", ""},
 		{"systemd-coredump is told another limit", pattern("|/lib/systemd/systemd-coredump %P %u %g %s %t 9223372036854775808 %h"),
 			control.Fail, "# sysctl -p", "\nsysctl"},
@@ -81,7 +81,7 @@ func TestCoreDumpsThatIgnoreTheLimit(t *testing.T) {
 }
 
 func TestCrashDumpsUnderOtherNames(t *testing.T) {
-	expect(t, "kernel-crash-dumps-off", []finding{
+	expect(t, "memory-crash-kernel-absent", []finding{
 		{"the new name", func(m *machine) {
 			m.Remove("/sys/kernel/kexec_crash_loaded").File("/sys/kernel/kexec/crash_loaded", "1\n")
 		}, control.Fail, "loaded", ""},

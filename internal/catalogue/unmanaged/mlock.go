@@ -6,7 +6,7 @@ import (
 )
 
 var lockingDecided = check{
-	id: "memory-locking-decided",
+	id: "memory-lock-decided",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			if s.Product.ID == "openbao" {

@@ -13,9 +13,9 @@ import (
 
 // reasons of a recorded node not to meet the guide.
 var reasons = map[string]string{
-	"logs-managed":            "no known program that sends logs", // its node.hcl names no receiver
-	"policy-templates-strict": "the server does not tell it",
-	"server-supported":        "the server does not tell it", // by a handshake that was not recorded
+	"logs-shipped":           "no known program that sends logs", // its node.hcl names no receiver
+	"vault-templates-strict": "the server does not tell it",
+	"server-supported":       "the server does not tell it", // by a handshake that was not recorded
 }
 
 // A node that Strongroom has made meets what its recording has the facts for: it was recorded for other checks.

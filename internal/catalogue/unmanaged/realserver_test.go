@@ -165,17 +165,17 @@ func TestUnlikeListenersOfARealServer(t *testing.T) {
 		tlsListener("127.0.0.1:8500", `tls_min_version = "tls10"`)+
 		tlsListener("127.0.0.1:8600", "proxy_protocol_behavior = \"deny_unauthorized\"\nproxy_protocol_authorized_addrs = \"127.0.0.9\""))
 
-	said := v.expect("tls-only", "", control.Fail, "fail 127.0.0.1:8400, request without TLS")
+	said := v.expect("tls-plaintext-refused", "", control.Fail, "fail 127.0.0.1:8400, request without TLS")
 	for _, part := range []string{"pass 0.0.0.0:8200", "pass 127.0.0.1:8300", "~tls_disable = false~1", "unknown TLS handshake with 127.0.0.1:8600"} {
 		if !strings.Contains(said, part) {
-			t.Errorf("tls-only does not say %q:\n%s", part, said)
+			t.Errorf("tls-plaintext-refused does not say %q:\n%s", part, said)
 		}
 	}
-	v.expect("tls-strong", "", control.Fail, "fail 127.0.0.1:8500, TLS 1.0, 1.1 and weak cipher suites: got TLS 1.0, TLS 1.1")
-	v.expect("tls-hsts", "", control.Fail, "pass 127.0.0.1:8300, Strict-Transport-Security: got the server's default")
+	v.expect("tls-versions-new", "", control.Fail, "fail 127.0.0.1:8500, TLS 1.0, 1.1 and weak cipher suites: got TLS 1.0, TLS 1.1")
+	v.expect("tls-headers-strict", "", control.Fail, "pass 127.0.0.1:8300, Strict-Transport-Security: got the server's default")
 
 	v.configure(sound)
-	v.expect("tls-only", "", control.Fail, "a reload does not close a listener")
+	v.expect("tls-plaintext-refused", "", control.Fail, "a reload does not close a listener")
 }
 
 func TestListenerForProxiesSurvivesTheChecks(t *testing.T) {
@@ -185,7 +185,7 @@ func TestListenerForProxiesSurvivesTheChecks(t *testing.T) {
 		tlsListener("127.0.0.1:8300", only+`["192.0.2.9", "127.0.0.0/8"]`)+
 		tlsListener("127.0.0.1:8400", only+`"192.0.2.9, 127.0.0.1"`))
 	for _, finding := range []string{"pass 127.0.0.1:8300", "pass 127.0.0.1:8400", "0.0.0.0:8200", "does not connect"} {
-		v.expect("tls-only", "", control.Unknown, finding)
+		v.expect("tls-plaintext-refused", "", control.Unknown, finding)
 	}
 }
 
@@ -193,11 +193,11 @@ func TestAuditAndLockoutOfARealServer(t *testing.T) {
 	t.Parallel()
 	v := startIsolatedVault(t, tlsListener("127.0.0.1:8300", "tls_require_and_verify_client_cert = true")+tlsListener("0.0.0.0:8200", ""))
 	root := v.unseal()
-	for _, check := range []string{"tls-only", "tls-strong", "tls-certificate-usable", "tls-hsts"} { // with the cluster's ports open
+	for _, check := range []string{"tls-plaintext-refused", "tls-versions-new", "tls-certificate-valid", "tls-headers-strict"} { // with the cluster's ports open
 		v.expect(check, "", control.Pass, "")
 	}
 
-	const audit = "audit-devices-enabled"
+	const audit = "api-audit-devices-two"
 	v.output(root, "audit", "enable", "-path=a", "file", "path="+v.dir+"/a.log")
 	v.output(root, "audit", "enable", "-path=b", "file", "file_path=discard")
 	v.expect(audit, root, control.Fail, "b/ discards its records")
@@ -209,8 +209,8 @@ func TestAuditAndLockoutOfARealServer(t *testing.T) {
 	v.expect(audit, root, control.Fail, "c.log (deleted)")
 
 	v.output(root, "auth", "enable", "userpass")
-	v.expect("user-lockout-on", "", control.Pending, "needs a token")
-	v.expect("user-lockout-on", root, control.Pass, "")
+	v.expect("api-user-lockout-effective", "", control.Pending, "needs a token")
+	v.expect("api-user-lockout-effective", root, control.Pass, "")
 	v.output(root, "auth", "tune", "-user-lockout-counter-reset-duration=1s", "userpass")
-	v.expect("user-lockout-on", root, control.Fail, "got 1 s")
+	v.expect("api-user-lockout-effective", root, control.Fail, "got 1 s")
 }

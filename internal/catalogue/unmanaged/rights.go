@@ -90,7 +90,7 @@ func (x *rights) isOwn(g access.Grant) bool { return g.Account.UID == x.own.UID 
 func (x *rights) unchangeable(files, renewable []string) {
 	const want = "changed only by root"
 	if x.own.UID == 0 {
-		x.fail(x.s.String(), want, "root can change all files", "# see server-unprivileged")
+		x.fail(x.s.String(), want, "root can change all files", "# see vault-service-account")
 		return
 	}
 	var found []access.Grant

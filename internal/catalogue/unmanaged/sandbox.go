@@ -25,7 +25,7 @@ var sandbox = []struct {
 	{"NoNewPrivileges", []string{"yes"}, "yes"},
 }
 
-const sandboxID = "server-sandboxed"
+const sandboxID = "vault-privileges-confined"
 
 var sandboxed = check{
 	id: sandboxID,
@@ -169,7 +169,7 @@ func (s *Server) keptCapabilities() uint64 {
 }
 
 var confined = check{
-	id: "server-confined",
+	id: "vault-apparmor-confined",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			const enforcing = "/sys/fs/selinux/enforce"

@@ -13,7 +13,7 @@ import (
 )
 
 var noPlainSecrets = check{
-	id: "config-secretless",
+	id: "vault-config-secretless",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const want = "no plaintext secrets"

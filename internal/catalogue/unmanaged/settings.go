@@ -13,7 +13,7 @@ import (
 )
 
 var oneConfiguration = check{
-	id: "config-deterministic",
+	id: "vault-config-single",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			var conflicts []string
@@ -68,7 +68,7 @@ func replacedByFlags(s *Server) []string {
 }
 
 var shortLeases = check{
-	id: "leases-short",
+	id: "vault-leases-bounded",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const want, most = "768h or less", 768 * 3600
@@ -93,7 +93,7 @@ var shortLeases = check{
 }
 
 var strictTemplates = check{
-	id: "policy-templates-strict",
+	id: "vault-templates-strict",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const name = "deny_slash_in_templated_paths"

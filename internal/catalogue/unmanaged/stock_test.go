@@ -60,30 +60,30 @@ func TestStock(t *testing.T) {
 		others []string // what other distributions and servers have
 	}{
 		{"Debian, Vault", stock(), []string{
-			"audit-devices-enabled", "firewall-inbound", "firewall-outbound", "logs-managed", "policy-templates-strict", "remote-login-absent", "server-confined",
-			"server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "network-default-deny", "firewall-outbound", "logs-shipped", "vault-templates-strict", "ssh-absent", "vault-apparmor-confined",
+			"vault-config-immutable", "ssh-hardened", "storage-closed", "data-partitions-own", "tls-certificate-valid", "tls-headers-strict",
 		}, []string{"try-reload-or-restart ssh.service", "nft -f", "vault audit enable"}, []string{"dnf", "sshd.service", "firewall-offline-cmd", "bao "}},
 		{"RHEL, OpenBao", stockOpenBao(t), []string{
-			"audit-devices-enabled", "clock-synchronised", "core-dumps-off", "firewall-outbound", "kernel-crash-dumps-off", "logs-managed", "remote-login-absent",
-			"server-confined", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "clock-synchronised", "memory-core-dumps-off", "firewall-outbound", "memory-crash-kernel-absent", "logs-shipped", "ssh-absent",
+			"vault-apparmor-confined", "ssh-hardened", "storage-closed", "data-partitions-own", "tls-certificate-valid", "tls-headers-strict",
 		}, []string{"try-reload-or-restart sshd.service", "dnf install -y chrony", "disable --now kdump.service"}, []string{"apt", " ssh.service", " /etc/nftables.conf", "vault audit"}},
 		{"RHEL, Vault", stockRHEL(t), []string{
-			"audit-devices-enabled", "firewall-outbound", "kernel-crash-dumps-off", "logs-managed", "memory-locking-decided", "memory-not-swapped", "policy-templates-strict",
-			"remote-login-absent", "server-confined", "server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "firewall-outbound", "memory-crash-kernel-absent", "logs-shipped", "memory-lock-decided", "memory-swap-off", "vault-templates-strict",
+			"ssh-absent", "vault-apparmor-confined", "vault-config-immutable", "ssh-hardened", "storage-closed", "data-partitions-own", "tls-certificate-valid", "tls-headers-strict",
 		},
 			[]string{"systemctl try-reload-or-restart sshd.service", "swapoff /dev/dm-1\nsed -i", "firewalld does not show"}, []string{"apt", " ssh.service", "firewall-offline-cmd", "ufw"}},
 		{"Fedora, Vault", stockFedora(t), []string{
-			"audit-devices-enabled", "firewall-outbound", "logs-managed", "memory-locking-decided", "policy-templates-strict", "remote-login-absent", "server-confined",
-			"server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "firewall-outbound", "logs-shipped", "memory-lock-decided", "vault-templates-strict", "ssh-absent", "vault-apparmor-confined",
+			"vault-config-immutable", "ssh-hardened", "storage-closed", "data-partitions-own", "tls-certificate-valid", "tls-headers-strict",
 		}, nil, []string{"apt", "swapoff"}},
 		{"Amazon Linux, Vault", stockAmazon(t), []string{
-			"audit-devices-enabled", "logs-managed", "policy-templates-strict", "remote-login-absent", "server-confined", "server-files-protected", "ssh-hardened",
-			"storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "logs-shipped", "vault-templates-strict", "ssh-absent", "vault-apparmor-confined", "vault-config-immutable", "ssh-hardened",
+			"storage-closed", "data-partitions-own", "tls-certificate-valid", "tls-headers-strict",
 		}, []string{"setenforce 1"}, []string{"apt", " ssh.service", " /etc/nftables.conf"}},
 		{"Ubuntu, Vault", stockUbuntu(t), []string{
-			"audit-devices-enabled", "core-dumps-off", "firewall-inbound", "firewall-outbound", "logs-managed", "memory-locking-decided", "memory-not-swapped",
-			"policy-templates-strict", "remote-login-absent", "server-confined", "server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition",
-			"tls-certificate-usable", "tls-hsts",
+			"api-audit-devices-two", "memory-core-dumps-off", "network-default-deny", "firewall-outbound", "logs-shipped", "memory-lock-decided", "memory-swap-off",
+			"vault-templates-strict", "ssh-absent", "vault-apparmor-confined", "vault-config-immutable", "ssh-hardened", "storage-closed", "data-partitions-own",
+			"tls-certificate-valid", "tls-headers-strict",
 		},
 			[]string{"disable --now ssh.service ssh.socket", "disable --now apport.service", "tcp dport { 22, 8200, 8201 } accept", "swapoff /swap.img\nsed -i"}, []string{"dnf", "sshd.service", "ufw allow", "try-reload"}},
 	} {
@@ -102,6 +102,7 @@ func TestStock(t *testing.T) {
 				}
 			}
 			slices.Sort(fails)
+			slices.Sort(c.fails)
 			if !slices.Equal(fails, c.fails) {
 				t.Errorf("not met:\n%q\nwant\n%q", fails, c.fails)
 			}

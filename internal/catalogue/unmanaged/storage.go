@@ -35,7 +35,7 @@ var storageClosed = check{
 }
 
 var ownPartition = check{
-	id: "storage-own-partition",
+	id: "data-partitions-own",
 	verify: func(r *run) {
 		mounts, err := r.Mounts()
 		if err != nil {

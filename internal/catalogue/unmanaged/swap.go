@@ -14,7 +14,7 @@ import (
 )
 
 var notSwapped = check{
-	id: "memory-not-swapped",
+	id: "memory-swap-off",
 	verify: func(r *run) {
 		const source, want = "/proc/swaps", "no swap, or memory that cannot be swapped to a readable disk"
 		swaps, err := r.Swaps()

@@ -10,7 +10,7 @@ import (
 )
 
 var singleTenant = check{
-	id: "single-tenant",
+	id: "tenancy-units-known",
 	verify: func(r *run) {
 		const source, want = "services and containers", "the server, the system and its monitoring"
 		processes, err := r.Processes()

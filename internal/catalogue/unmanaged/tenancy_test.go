@@ -53,5 +53,5 @@ func TestUnknownProcessesAreNeverAccepted(t *testing.T) {
 		"google-fluentd", "awslogsd", "azuremonitor-coreagent", "metrics-extension", "oracle-cloud-agent", "journalbeat", "vlagent"} {
 		rows = append(rows, finding{name, service(name), control.Pass, "", ""})
 	}
-	expect(t, "single-tenant", rows)
+	expect(t, "tenancy-units-known", rows)
 }

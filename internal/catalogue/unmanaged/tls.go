@@ -28,10 +28,10 @@ func (s *Server) variable(suffix string) (name, value string) {
 	return "", ""
 }
 
-const seeTLSOnly = "# see tls-only"
+const seeTLSOnly = "# see tls-plaintext-refused"
 
 var encrypted = check{
-	id: "tls-only",
+	id: "tls-plaintext-refused",
 	verify: func(r *run) {
 		type place struct {
 			server *Server
@@ -104,7 +104,7 @@ func (r *run) advertisesTLS(s *Server, hasPlainListener bool) {
 }
 
 var hsts = check{
-	id: "tls-hsts",
+	id: "tls-headers-strict",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, l listener) {
 			source, want := l.name+", Strict-Transport-Security", "a max-age above 0"
@@ -173,7 +173,7 @@ func maxAge(header string) (seconds int64) {
 var oldVersions = []string{"tls10", "tls11"}
 
 var strongTLS = check{
-	id: "tls-strong",
+	id: "tls-versions-new",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, l listener) {
 			r.strongProtocol(s, l)

@@ -37,10 +37,10 @@ var withDevice = map[string]func(*machine){
 func TestNoFixTakesADeviceFromTheServer(t *testing.T) {
 	for name, device := range withDevice {
 		t.Run(name, func(t *testing.T) {
-			expect(t, "server-sandboxed", []finding{
+			expect(t, "vault-privileges-confined", []finding{
 				{"sandbox", both(device, unset("PrivateDevices")), control.Fail, "# PrivateDevices=yes is possible when", "\nPrivateDevices"},
 			})
-			expect(t, "server-unprivileged", []finding{
+			expect(t, "vault-service-account", []finding{
 				{"root", both(device, asRoot), control.Fail, "# give the account access to", "\nUser="},
 				{"capabilities", both(device, func(m *machine) { m.process.CapPermitted = 1 << 17 }),
 					control.Fail, "# CapabilityBoundingSet=", "\nCapabilityBoundingSet="},
@@ -53,7 +53,7 @@ func TestTheSandboxTakesNoFileFromTheServer(t *testing.T) {
 	keeps := func(name, setting string, change func(*machine)) finding {
 		return finding{name, both(unset(setting), change), control.Fail, "# " + setting + "=", "\n" + setting + "="}
 	}
-	expect(t, "server-sandboxed", []finding{
+	expect(t, "vault-privileges-confined", []finding{
 		{"nothing is in the way", both(unset("PrivateDevices"), unset("ProtectHome"), hasOpen("/dev/urandom")),
 			control.Fail, "\nProtectHome=read-only\nPrivateDevices=yes", ""},
 		keeps("the tokens of an HSM may be in a home", "ProtectHome", withDevice["a seal"]),
@@ -76,7 +76,7 @@ func TestTheSandboxTakesNoFileFromTheServer(t *testing.T) {
 }
 
 func TestTheServerKeepsWhatItUsedAsRoot(t *testing.T) {
-	expect(t, "server-unprivileged", []finding{
+	expect(t, "vault-service-account", []finding{
 		{"an audit log that only the active node opens", both(asRoot, auditsTo("/var/log/vault/audit.log")),
 			control.Fail, "\nchown -R vault:vault /opt/vault/data /var/log/vault\n", ""},
 		{"a socket", both(asRoot, withBlock(`service_registration "consul" { address = "unix:///run/consul.sock" }`),
@@ -104,7 +104,7 @@ func TestNoFixMakesAClusterDependOnSyslog(t *testing.T) {
 	hasSyslog := func(m *machine) { m.Special("/dev/log", fs.ModeSocket|0o666) }
 	hasPeers := configured(`storage "raft" {`, `storage "raft" {`+"\n"+`retry_join { leader_api_addr = "https://b:8200" }`)
 	const command = "\nvault audit enable syslog"
-	expect(t, "audit-devices-enabled", []finding{
+	expect(t, "api-audit-devices-two", []finding{
 		{"after a file", both(hasSyslog, withDevices()), control.Fail, command, ""},
 		{"the file has to wait", both(hasSyslog, withDevices(), withFile("/var/log/vault/other", "")),
 			control.Fail, "# vault audit enable syslog", command},
@@ -113,20 +113,20 @@ func TestNoFixMakesAClusterDependOnSyslog(t *testing.T) {
 }
 
 func TestNoFixWidensAccess(t *testing.T) {
-	const dropIn = "/etc/systemd/system/vault.service.d/server-sandboxed"
-	expect(t, "server-sandboxed", []finding{
+	const dropIn = "/etc/systemd/system/vault.service.d/vault-privileges-confined"
+	expect(t, "vault-privileges-confined", []finding{
 		{"an earlier fix stays", both(unset("PrivateTmp"), withFile(dropIn+".conf", "[Service]\nProtectSystem=full\n")),
 			control.Fail, "> " + dropIn + "_2.conf", "> " + dropIn + ".conf"},
 		{"the same fix again", both(unset("PrivateTmp"), withFile(dropIn+".conf", "[Service]\nPrivateTmp=yes\n")),
 			control.Fail, "> " + dropIn + ".conf", ""},
 	})
-	expect(t, "server-unprivileged", []finding{
+	expect(t, "vault-service-account", []finding{
 		{"the account's group has other members", both(asRoot, withFile("/etc/group", "vault:x:998:admin\n")),
 			control.Fail, "chown -R vault /opt/vault/data", "vault:vault"},
 		{"another program runs as the account", both(asRoot, runs(50, 1, "nginx", 998, "/system.slice/nginx.service")),
 			control.Fail, "# run nginx as another account", "\nchown"},
 	})
-	expect(t, "server-confined", []finding{
+	expect(t, "vault-apparmor-confined", []finding{
 		{"an enforced profile waits for a restart", both(withFile("/proc/700/attr/current", "unconfined\n"), func(m *machine) {
 			m.SetAppArmor(host.AppArmorProfile{Name: "vault", Mode: "enforce"})
 		}), control.Fail, "# the profile vault is loaded", "complain"},
@@ -142,7 +142,7 @@ func TestNoFixWidensAccess(t *testing.T) {
 }
 
 func TestNoFixShutsClientsOrPeopleOut(t *testing.T) {
-	expect(t, "tls-only", []finding{
+	expect(t, "tls-plaintext-refused", []finding{
 		{"clients use the listener without TLS", both(plaintext, inListener("tls_disable = true")), control.Fail, "# sed ", "\nsed "},
 		{"api_addr names a load balancer", configured("https://vault.example.net:8200", "http://vault.example.net:80"),
 			control.Fail, "# when the listener uses TLS", "sed "},
@@ -150,7 +150,7 @@ func TestNoFixShutsClientsOrPeopleOut(t *testing.T) {
 	m := hardened()
 	inGroup("sudo:x:27:admin")(m)
 	m.process.UIDs, m.process.Groups = [4]uint64{1000, 1000, 1000, 1000}, []uint64{27}
-	if fix := fixOf(t, "server-unprivileged", m); !strings.Contains(fix, "# leave the account admin as it is") {
+	if fix := fixOf(t, "vault-service-account", m); !strings.Contains(fix, "# leave the account admin as it is") {
 		t.Errorf("the fix takes sudo from a person:\n%s", fix)
 	}
 }

@@ -142,7 +142,7 @@ func TestFirewallsAreExaminedFromEverySide(t *testing.T) {
 			for _, s := range steps {
 				t.Log(s.script)
 				m.run(s.script)
-				requireOutcome(t, m.verify(), "firewall-inbound", s.want, s.says)
+				requireOutcome(t, m.verify(), "network-default-deny", s.want, s.says)
 				m.requireVerdictsOfTheKernel()
 			}
 		})
@@ -161,7 +161,7 @@ func TestRulesThatOnlyLookClosedLetRealPacketsIn(t *testing.T) {
 			add rule inet filter input update @seen { ip saddr }'`: "@seen accept",
 	} {
 		m.run(script)
-		requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, says)
+		requireOutcome(t, m.verify(), "network-default-deny", control.Fail, says)
 		m.requireArrival(origins[0], "tcp", unusedPort, true)
 	}
 }
@@ -199,7 +199,7 @@ func TestDockersChainsBypassUfw(t *testing.T) {
 	m.requireArrival(intoContainer, "tcp", unusedPort, false)
 	m.requireArrival(outOfContainer, "tcp", unusedPort, true)
 	d := m.verify()
-	requireOutcome(t, d, "firewall-inbound", control.Pass, "hook forward")
+	requireOutcome(t, d, "network-default-deny", control.Pass, "hook forward")
 	requireOutcome(t, d, "firewall-outbound", control.Fail, "DOCKER-FORWARD")
 
 	m.loadProposal(d, "firewall-outbound")
@@ -208,16 +208,16 @@ func TestDockersChainsBypassUfw(t *testing.T) {
 	m.requireArrival(lan, "tcp", 8081, true)
 	m.requireArrival(outOfContainer, "tcp", unusedPort, false)
 	d = m.verify()
-	requireOutcome(t, d, "firewall-inbound", control.Fail, "port 8081/tcp on eth1")
+	requireOutcome(t, d, "network-default-deny", control.Fail, "port 8081/tcp on eth1")
 	requireOutcome(t, d, "firewall-outbound", control.Pass, "")
 
 	m.run("iptables -A DOCKER-USER -o docker0 -p tcp --dport 9999 ! -s 100.64.0.0/24 -j DROP")
 	m.requireArrival(lan, "tcp", 8081, false)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Pass, "")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Pass, "")
 
 	m.run("ufw allow from 100.64.0.0/24 to any port 443")
 	m.requireArrival(lan, "tcp", 443, true)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, "port 443/tcp on eth1")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Fail, "port 443/tcp on eth1")
 }
 
 func TestNeighboursReachAContainerThroughTheHookForward(t *testing.T) {
@@ -228,31 +228,31 @@ func TestNeighboursReachAContainerThroughTheHookForward(t *testing.T) {
 	m.echo("box", unusedPort)
 	m.requireArrival(intoContainer, "tcp", unusedPort, true)
 	d := m.verify()
-	requireOutcome(t, d, "firewall-inbound", control.Fail, "hook forward")
+	requireOutcome(t, d, "network-default-deny", control.Fail, "hook forward")
 
-	m.loadProposal(d, "firewall-inbound")
+	m.loadProposal(d, "network-default-deny")
 	m.requireArrival(intoContainer, "tcp", unusedPort, false)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Pass, "")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Pass, "")
 
 	m.run(`nft 'table ip nat { chain in { type nat hook prerouting priority dstnat; tcp dport 80 dnat to 172.17.0.2:9999; }; }'`)
 	m.requireArrival(origins[0], "tcp", 80, true)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, "dnat to 172.17.0.2:9999")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Fail, "dnat to 172.17.0.2:9999")
 
 	m.run("nft flush chain ip nat in; nft add rule ip nat in iifname eth1 dnat to 172.17.0.2")
 	m.requireArrival(origins[0], "udp", unusedPort, true)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, "dnat to 172.17.0.2 (")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Fail, "dnat to 172.17.0.2 (")
 }
 
 func TestAPortThatTheFixKeepsOpenRemainsAFindingUntilItIsReviewed(t *testing.T) {
 	t.Parallel()
 	m := start(t, buildHostcheck(t), withoutServer, "unsound")
 	m.echo("", unusedPort)
-	m.paste("firewall-inbound")
+	m.paste("network-default-deny")
 	m.requireArrival(origins[0], "tcp", unusedPort, true)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, "tcp dport 9999, udp dport 9999")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Fail, "tcp dport 9999, udp dport 9999")
 
 	m.run(`sed -i '/tcp dport { 9999/d; s/counter name "unreviewed"//' /etc/vault-input.nft; nft -f /etc/vault-input.nft`)
 	m.requireArrival(origins[0], "tcp", unusedPort, false)
 	m.requireArrival(origins[0], "udp", unusedPort, true)
-	requireOutcome(t, m.verify(), "firewall-inbound", control.Pass, "")
+	requireOutcome(t, m.verify(), "network-default-deny", control.Pass, "")
 }

@@ -16,40 +16,40 @@ import (
 // ofTheMachine are the checks that depend on the release of the server, or on the machine that runs the tests, which
 // namespaces share. The tests of internal/testkit/stockdebian cover them in virtual machines.
 var ofTheMachine = strings.Fields(`
-	clock-synchronised kernel-crash-dumps-off memory-not-swapped server-confined server-files-limit server-supported
-	policy-templates-strict storage-own-partition`)
+	clock-synchronised memory-crash-kernel-absent memory-swap-off vault-apparmor-confined server-files-limit server-supported
+	vault-templates-strict data-partitions-own`)
 
 // layouts lists the checks that each layout does not meet: in its sound variant, in its unsound variant, and after the
 // fixes of the unsound variant. What remains then needs a person. Every server that is initialised has a root token,
 // and no host sends its logs; these two findings are left out.
 var layouts = []struct{ name, sound, unsound, mended string }{
-	{name: "hashicorp-package", unsound: "logs-managed secret-files-closed server-files-protected storage-closed"},
-	{name: "openbao-package", unsound: "logs-managed server-files-protected storage-closed"},
-	{name: "ansible-role", unsound: "logs-managed server-files-protected server-sandboxed", mended: "server-sandboxed"},
+	{name: "hashicorp-package", unsound: "logs-shipped secret-files-closed vault-config-immutable storage-closed"},
+	{name: "openbao-package", unsound: "logs-shipped vault-config-immutable storage-closed"},
+	{name: "ansible-role", unsound: "logs-shipped vault-config-immutable vault-privileges-confined", mended: "vault-privileges-confined"},
 	{
 		name:    "puppet-module",
-		unsound: "logs-managed secret-files-closed server-files-protected server-sandboxed",
-		mended:  "server-files-protected server-sandboxed", // People install programs beside the server, and it has a TPM.
+		unsound: "logs-shipped secret-files-closed vault-config-immutable vault-privileges-confined",
+		mended:  "vault-config-immutable vault-privileges-confined", // People install programs beside the server, and it has a TPM.
 	},
 	{
 		name:    "supervisord",
-		sound:   "server-sandboxed",
-		unsound: "logs-managed server-files-protected server-sandboxed single-tenant",
-		mended:  "server-sandboxed single-tenant",
+		sound:   "vault-privileges-confined",
+		unsound: "logs-shipped vault-config-immutable vault-privileges-confined tenancy-units-known",
+		mended:  "vault-privileges-confined tenancy-units-known",
 	},
-	{name: "nixos", unsound: "logs-managed secret-files-closed server-sandboxed storage-closed", mended: "server-sandboxed"},
-	{name: "certbot", unsound: "logs-managed server-files-protected server-sandboxed server-unprivileged"},
+	{name: "nixos", unsound: "logs-shipped secret-files-closed vault-privileges-confined storage-closed", mended: "vault-privileges-confined"},
+	{name: "certbot", unsound: "logs-shipped vault-config-immutable vault-privileges-confined vault-service-account"},
 	{
 		name:    "consul-storage",
-		unsound: "config-secretless secret-files-closed tls-outgoing",
-		mended:  "config-secretless firewall-inbound secret-files-closed tls-outgoing", // Consul has a port to review.
+		unsound: "vault-config-secretless secret-files-closed vault-seal-authenticated",
+		mended:  "vault-config-secretless network-default-deny secret-files-closed vault-seal-authenticated", // Consul has a port to review.
 	},
 	{
 		name:    "proxy-in-front",
-		sound:   "single-tenant",
-		unsound: "logs-managed single-tenant tls-certificate-usable tls-only tls-strong",
+		sound:   "tenancy-units-known",
+		unsound: "logs-shipped tenancy-units-known tls-certificate-valid tls-plaintext-refused tls-versions-new",
 		// A person has to review the port of the proxy, and the listener without TLS.
-		mended: "firewall-inbound single-tenant tls-certificate-usable tls-only tls-strong",
+		mended: "network-default-deny tenancy-units-known tls-certificate-valid tls-plaintext-refused tls-versions-new",
 	},
 }
 
@@ -57,9 +57,9 @@ var layouts = []struct{ name, sound, unsound, mended string }{
 func findings(d *report.Document, f func(id string, o report.Observation)) {
 	for _, c := range d.Controls {
 		for _, o := range c.Observations {
-			expected := c.ID == "root-tokens-none" && o.Outcome == control.Fail || c.ID == "logs-managed" && o.Source == "logs"
+			expected := c.ID == "api-root-tokens-none" && o.Outcome == control.Fail || c.ID == "logs-shipped" && o.Source == "logs"
 			// What a crash leaves behind depends on a setting of the machine's kernel.
-			shared := slices.Contains(ofTheMachine, c.ID) || c.ID == "core-dumps-off" && o.Source == "core_pattern"
+			shared := slices.Contains(ofTheMachine, c.ID) || c.ID == "memory-core-dumps-off" && o.Source == "core_pattern"
 			ofTheTest := c.ID == "unseal-keys-absent" && strings.HasPrefix(o.Source, "/.test/")
 			if (o.Outcome == control.Fail || o.Outcome == control.Unknown) && !expected && !shared && !ofTheTest {
 				f(c.ID, o)
@@ -103,7 +103,7 @@ func TestLayouts(t *testing.T) {
 			t.Parallel()
 			m := start(t, hostcheck, l.name, "unsound")
 			first := m.verify()
-			requireFindings(t, "at first", first, "firewall-inbound firewall-outbound remote-login-absent ssh-hardened "+l.unsound)
+			requireFindings(t, "at first", first, "network-default-deny firewall-outbound ssh-absent ssh-hardened "+l.unsound)
 			waysIn := m.waysIn()
 			waysIn.require(t, "lan 203.0.113.3 tcp 8200", "operator logs in from lan")
 			before := m.run("neighbours >/dev/null; server_id")
@@ -117,7 +117,7 @@ func TestLayouts(t *testing.T) {
 			waysIn.requireSame(t, m.waysIn())
 			last := m.verify()
 			// A person has to decide whether root may log in.
-			requireFindings(t, "after the fixes", last, "firewall-outbound remote-login-absent ssh-hardened "+l.mended)
+			requireFindings(t, "after the fixes", last, "firewall-outbound ssh-absent ssh-hardened "+l.mended)
 			findings(last, func(id string, o report.Observation) {
 				if command.MatchString(o.Fix) {
 					t.Errorf("%s still has commands to offer:\n%s", id, o.Fix)

@@ -59,7 +59,7 @@ func TestPageChecksHostsOverSSH(t *testing.T) {
 
 	page.Step("VAULT_TOKEN").RunWith(func(commands string) {
 		sh.Stdin = strings.NewReader("VAULT_TOKEN=" + m.run("cat /.test/token") + commands)
-		requireLines(sh.Do("ssh vault-1 bash || test $? = 1"), "root-tokens-none")
+		requireLines(sh.Do("ssh vault-1 bash || test $? = 1"), "api-root-tokens-none")
 		sh.Stdin = nil
 	})
 

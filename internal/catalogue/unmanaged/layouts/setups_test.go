@@ -36,16 +36,16 @@ func TestSSHBySocketActivationIsCheckedAndStaysOpen(t *testing.T) {
 	const login = "logs_in lan 203.0.113.2 operator -p 2222"
 	const byPassword = " -o PubkeyAuthentication=no"
 	m.run("sshd_config 'PermitRootLogin no'; ssh_socket ssh 2222 ''; " + login + byPassword)
-	m.paste("firewall-inbound", "ssh-hardened", "remote-login-absent")
+	m.paste("network-default-deny", "ssh-hardened", "ssh-absent")
 	m.run(login + "; ! " + login + byPassword)
 	d := m.verify()
-	requireOutcome(t, d, "remote-login-absent", control.Fail, "ssh.socket")
+	requireOutcome(t, d, "ssh-absent", control.Fail, "ssh.socket")
 	requireOutcome(t, d, "ssh-hardened", control.Pass, "")
-	requireOutcome(t, d, "firewall-inbound", control.Pass, "")
+	requireOutcome(t, d, "network-default-deny", control.Pass, "")
 
 	m.run("systemctl stop ssh.socket; ssh_socket rescue 2222 '-o PasswordAuthentication=yes'; " + login + byPassword)
 	d = m.verify()
-	requireOutcome(t, d, "remote-login-absent", control.Fail, "rescue.socket")
+	requireOutcome(t, d, "ssh-absent", control.Fail, "rescue.socket")
 	requireOutcome(t, d, "ssh-hardened", control.Fail, "remove -o PasswordAuthentication")
 }
 
@@ -56,11 +56,11 @@ func TestAShellThroughAnAgentIsALoginAndNoTenant(t *testing.T) {
 	for agent, worker := range map[string]string{"teleport": "teleport", "amazon-ssm-agent": "ssm-session-worker"} {
 		m.run("session " + agent + " " + worker)
 		d := m.verify()
-		requireOutcome(t, d, "remote-login-absent", control.Fail, "stop "+agent)
-		requireOutcome(t, d, "single-tenant", control.Pass, "")
+		requireOutcome(t, d, "ssh-absent", control.Fail, "stop "+agent)
+		requireOutcome(t, d, "tenancy-units-known", control.Pass, "")
 		m.run("systemctl stop " + agent)
 	}
-	requireOutcome(t, m.verify(), "remote-login-absent", control.Pass, "")
+	requireOutcome(t, m.verify(), "ssh-absent", control.Pass, "")
 }
 
 // The fixes are not pasted, because swap and core dumps are settings of the whole machine.
@@ -73,10 +73,10 @@ func TestZramAndApport(t *testing.T) {
 		shows /proc/sys/fs/suid_dumpable 2
 		unit apport ExecStart=/bin/true`)
 	d := m.verify()
-	requireOutcome(t, d, "memory-not-swapped", control.Pass, "zram")
-	requireOutcome(t, d, "core-dumps-off", control.Fail, "# systemctl disable --now apport.service")
+	requireOutcome(t, d, "memory-swap-off", control.Pass, "zram")
+	requireOutcome(t, d, "memory-core-dumps-off", control.Fail, "# systemctl disable --now apport.service")
 	m.run("in_sysfs block zram0/backing_dev /dev/vdb")
-	requireOutcome(t, m.verify(), "memory-not-swapped", control.Fail, "/dev/zram0")
+	requireOutcome(t, m.verify(), "memory-swap-off", control.Fail, "/dev/zram0")
 }
 
 func TestPodOfTheHelmChartGetsAdviceAndNoCommands(t *testing.T) {
@@ -84,9 +84,9 @@ func TestPodOfTheHelmChartGetsAdviceAndNoCommands(t *testing.T) {
 	m := start(t, buildHostcheck(t), "container", "pod")
 	m.run("systemctl stop ssh; closed_firewall")
 	d := m.verify()
-	requireFindings(t, "in a pod", d, `firewall-inbound? firewall-outbound? server-files-protected server-sandboxed single-tenant
-		storage-closed tls-certificate-usable tls-hsts tls-only tls-strong`)
-	requireOutcome(t, d, "server-sandboxed", control.Fail, "seccompProfile")
+	requireFindings(t, "in a pod", d, `network-default-deny? firewall-outbound? vault-config-immutable vault-privileges-confined tenancy-units-known
+		storage-closed tls-certificate-valid tls-headers-strict tls-plaintext-refused tls-versions-new`)
+	requireOutcome(t, d, "vault-privileges-confined", control.Fail, "seccompProfile")
 	requireOutcome(t, d, "firewall-outbound", control.Unknown, "network policies")
 	findings(d, func(id string, o report.Observation) {
 		if command.MatchString(o.Fix) {

@@ -60,7 +60,7 @@ func TestFixesOfTheFirewallOpenAndCloseNoWayIn(t *testing.T) {
 			m.listen(":8200")
 			before := m.waysIn()
 			before.require(t, "vpn 100.64.0.3 tcp 8200", "operator logs in from vpn")
-			m.paste("firewall-inbound", "firewall-outbound")
+			m.paste("network-default-deny", "firewall-outbound")
 			after := m.waysIn()
 			before.requireSame(t, after)
 			if _, open := after["vpn 100.64.0.3 tcp 9999"]; open == c.denies {
@@ -87,7 +87,7 @@ func TestFixOfTheFirewallKeepsAPortThatIsRedirectedToLoopback(t *testing.T) {
 	m.listen("127.0.0.1:8500")
 	before := m.waysIn()
 	before.require(t, "lan 203.0.113.3 tcp 8443")
-	m.paste("firewall-inbound")
+	m.paste("network-default-deny")
 	before.requireSame(t, m.waysIn())
 }
 
@@ -96,7 +96,7 @@ func TestFixOfTheFirewallKeepsAPortThatIsRedirectedToLoopback(t *testing.T) {
 func TestFixOfTheFirewallKeepsTheOrderOfTheBoot(t *testing.T) {
 	t.Parallel()
 	m := start(t, buildHostcheck(t), withoutServer, "unsound")
-	m.paste("firewall-inbound")
+	m.paste("network-default-deny")
 	said := m.run(`cd /etc/systemd/system
 		test -e multi-user.target.wants/vault-input-rules.service
 		cp sysinit.target network-pre.target
@@ -140,7 +140,7 @@ func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
 	senders["tcp"], err = relay.Accept()
 	must.NoError(t, err)
 
-	m.paste("firewall-inbound")
+	m.paste("network-default-deny")
 	m.run("nft list table inet vault_input")
 	for network, sender := range senders {
 		defer sender.Close()
@@ -186,7 +186,7 @@ func TestFixesOfSSHLockNobodyOut(t *testing.T) {
 			m.run(c.setup)
 			before := m.waysIn()
 			before.require(t, c.who+" logs in from vpn")
-			m.paste("ssh-hardened", "remote-login-absent")
+			m.paste("ssh-hardened", "ssh-absent")
 			m.run("systemctl restart ssh") // It returns when sshd listens, which a reload does not.
 			before.requireSame(t, m.waysIn())
 			if c.keysOnly {

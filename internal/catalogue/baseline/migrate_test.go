@@ -1,6 +1,7 @@
 package baseline_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
@@ -11,22 +12,26 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestAWaiverCoversBothIDsOfAControl(t *testing.T) {
+func TestOldIDsInWaiversAreTranslated(t *testing.T) {
 	guide, err := hardening.Guide()
 	must.NoError(t, err)
 	entry := func(id, owner string) string {
 		return "  - {control: " + id + ", reason: migration, owner: " + owner + ", expires: 2027-01-31}\n"
 	}
-	const ofBaked, ofExisting = "memory-swap-off", "memory-not-swapped"
+	const current, old = "memory-swap-off", "memory-not-swapped"
+	namesake := baseline.File{Name: "site.yaml", Content: []byte(strings.Replace(goodSite, "acme-swap-quiet", old, 1))}
+	withNamesake := must.Get(must.Get(site(t, namesake)).Compile(checktest.Profile()))
 	for _, c := range []struct {
 		host     *baseline.Baseline
 		entries  string
 		id, want string // the control of this host, and the owner of its waiver
 	}{
-		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old"), ofBaked, "old"},
-		{unmanaged.Baseline(guide), entry(ofBaked, "new"), ofExisting, "new"},
-		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old") + entry(ofBaked, "new"), ofBaked, "new"},
-		{unmanaged.Baseline(guide), entry(ofExisting, "old") + entry(ofBaked, "new"), ofExisting, "old"},
+		{checktest.Compile(t, checktest.Profile()), entry(old, "old"), current, "old"},
+		{unmanaged.Baseline(guide), entry(old, "old"), current, "old"},
+		{unmanaged.Baseline(guide), entry(current, "new"), current, "new"},
+		{checktest.Compile(t, checktest.Profile()), entry(old, "old") + entry(current, "new"), current, "new"},
+		{unmanaged.Baseline(guide), entry(old, "old") + entry(current, "new"), current, "new"},
+		{withNamesake, entry(old, "site"), old, "site"},
 	} {
 		w, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers:\n"+c.entries))
 		must.NoError(t, err)
