@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -33,7 +34,7 @@ With a socket from systemd, it also seals the entries into the outbox, and serve
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			debug.SetGCPercent(50)
-			log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+			log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 			journal := telemetry.NewJournal(nil)
 			w := logs.Watcher{File: args[0], Counters: logs.CountersPath, OwnInit: node.OwnInitPath, Log: log, Now: time.Now, Event: func(use logs.RootUse, more int) {
 				if err := journal.RootToken(telemetry.RootToken{Made: use.Made, Operation: use.Operation, Path: use.Path, Remote: use.Remote,

@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/agent/syslogdevice"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -51,7 +52,7 @@ func receiveSyslog(ctx context.Context, file string) error {
 	}
 	defer sockets[0].Close()
 	runtime.GOMAXPROCS(1) // More threads would only wake each other.
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 	directory := filepath.Dir(file)
 	keeper := &syslogdevice.Keeper{Settings: node.MissedAuditPath, Directory: node.MissedAuditDirectory}
 	device := syslogdevice.Device{Socket: int(sockets[0].Fd()), File: file, Keep: keeper.Keep, Log: log}
@@ -106,7 +107,7 @@ It must start before journald opens them.`,
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			scrub.Log = slog.New(slog.NewTextHandler(os.Stderr, nil))
+			scrub.Log = slog.New(hints.NewTextHandler(os.Stderr, nil))
 			if isShipped {
 				scrub.UploadState = logs.UploadState
 			}

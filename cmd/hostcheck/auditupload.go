@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -60,7 +61,7 @@ func uploadAudit(ctx context.Context, last bool) error {
 	if err != nil || id.Snapshot == nil {
 		return err
 	}
-	stores, err := openObjectStores(id, slog.New(slog.NewTextHandler(os.Stderr, nil)))
+	stores, err := openObjectStores(id, slog.New(hints.NewTextHandler(os.Stderr, nil)))
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
@@ -74,7 +75,7 @@ func runBootstrap(ctx context.Context) error {
 }
 
 func firstStart(ctx context.Context) error {
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	log := slog.New(hints.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	id, err := agent.AwaitIdentity(ctx, node.IdentityPath, func() {
 		fmt.Println("waiting for hostcheck-configure.service to configure this node")
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -104,7 +105,7 @@ func configureOptions() (configure.Options, error) {
 	if err != nil {
 		return none, fmt.Errorf("cannot use the baseline: %w", err)
 	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 	metadata := &cloud.Machine{Root: "/", MetadataEgress: baked.MetadataEgress, Log: log}
 	issuer := issue.Client{
 		Metadata: metadata,

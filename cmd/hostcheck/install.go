@@ -84,7 +84,7 @@ func (in installation) run(ctx context.Context, step installStep) error {
 	defer in.screens.Close()
 	if err := step(in, ctx); err != nil {
 		err = fmt.Errorf("cannot install: %w", err)
-		in.screens.Show("hostcheck: " + page.PrintableLines(err.Error()))
+		in.screens.Show("hostcheck: " + page.PrintableLines(hints.Render(err)))
 		return &exit{exitFail, err}
 	}
 	return nil

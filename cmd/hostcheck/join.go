@@ -76,7 +76,7 @@ func joinExit(err error, last cluster.Status) error {
 
 // newJoiner makes the joiner of this node. It runs the checks itself, where the agent's joiner relies on the gate and the agent's loop.
 func newJoiner(report func(cluster.Status)) (*cluster.Joiner, node.Identity, error) {
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	log := slog.New(hints.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	id, err := agent.ReadIdentity(node.IdentityPath)
 	if err != nil {
 		return nil, id, &exit{exitFail, err}

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -85,7 +86,7 @@ func leave(ctx context.Context, retire bool, how cluster.Retirement) error {
 		return err
 	}
 	how.Done = func(did string) { fmt.Println(did) }
-	how.Waiting = func(why error) { fmt.Println("waiting: " + why.Error()) }
+	how.Waiting = func(why error) { fmt.Println("waiting: " + hints.Render(why)) }
 	if retire {
 		if err := joiner.Retire(ctx, how); err != nil {
 			return &exit{exitFail, err}
@@ -155,7 +156,7 @@ func retiredAtShutdown(ctx context.Context, joiner *cluster.Joiner, how cluster.
 		err = joiner.Retire(ctx, how)
 	}
 	if err != nil {
-		fmt.Println("this node stays a member: " + err.Error())
+		fmt.Println("this node stays a member: " + hints.Render(err))
 	}
 	return err == nil
 }

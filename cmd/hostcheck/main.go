@@ -55,7 +55,7 @@ func code(err error, interrupted bool) int {
 		e = &exit{exitUsage, err}
 	}
 	if e.err != nil {
-		fmt.Fprintf(os.Stderr, "hostcheck: %s\n", page.PrintableLines(safeurl.Text(e.err.Error())))
+		fmt.Fprintf(os.Stderr, "hostcheck: %s\n", page.PrintableLines(safeurl.Text(hints.Render(e.err))))
 	}
 	if interrupted {
 		return exitInterrupted

@@ -47,12 +47,12 @@ the request in the journal, and passes it to the unit that executes the operatio
 }
 
 func serveOperator(ctx context.Context) error {
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 	l, err := listener.New(listener.Options{Directory: node.OperatorDirectory, Socket: operator.Socket,
 		Node: worker.ThisNode, Counters: operator.CountersPath, Now: time.Now, Log: log})
 	if errors.Is(err, listener.ErrOff) {
 		// This is no failure, because systemd would then restart the service for ever.
-		log.Info(hints.Text(err.Error(), "add an operator block to node.hcl"))
+		log.Info(hints.Text(hints.Render(err), "add an operator block to node.hcl"))
 		return nil
 	} else if err != nil {
 		return err

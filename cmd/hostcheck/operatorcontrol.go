@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node/firewall"
@@ -86,7 +87,7 @@ func returnCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), returnTime)
 			defer cancel()
-			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			log := slog.New(hints.NewTextHandler(cmd.ErrOrStderr(), nil))
 			n := nodeToChange(log)
 			n.Buckets = recoveriesInBuckets(log)
 			held, err := n.HoldIfLeftOut(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // workerCommand is the hidden command "operator-NAME", which hostcheck-operator-NAME@.service runs for one connection.
@@ -32,7 +33,7 @@ func workerCommand(name string, handlers func(context.Context, *slog.Logger) wor
 			if err != nil {
 				return &exit{exitFail, fmt.Errorf("cannot use the connection from systemd: %w", err)}
 			}
-			ctx, log := cmd.Context(), slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			ctx, log := cmd.Context(), slog.New(hints.NewTextHandler(cmd.ErrOrStderr(), nil))
 			worker.Worker{Name: name, Handlers: handlers(ctx, log), Node: worker.ThisNode, Log: log}.Serve(ctx, conn)
 			return nil
 		},

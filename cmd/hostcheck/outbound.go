@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 )
 
@@ -16,7 +17,7 @@ func outboundCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resolver := outbound.Resolver{Root: "/", Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
+			resolver := outbound.Resolver{Root: "/", Log: slog.New(hints.NewTextHandler(os.Stderr, nil))}
 			if err := resolver.Run(cmd.Context()); err != nil {
 				return &exit{exitFail, err}
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator/rebind"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/selfunseal"
 )
 
@@ -26,7 +27,7 @@ func rebindCommand() *cobra.Command {
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(c *cobra.Command, _ []string) error {
-			log := slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil))
+			log := slog.New(hints.NewTextHandler(c.ErrOrStderr(), nil))
 			if err := nodeToRebind(log).Settle(c.Context()); err != nil {
 				return &exit{exitFail, err}
 			}

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/outbox"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/agent/watch"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -74,7 +75,7 @@ func runCommand() *cobra.Command {
 func runAgent(ctx context.Context) error {
 	// The live heap is small, and each verification leaves megabytes of garbage. So a few more megabytes save most collections.
 	debug.SetGCPercent(200)
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 	watchdog, err := telemetry.Watchdog()
 	if err != nil {
 		return &exit{exitFail, err}

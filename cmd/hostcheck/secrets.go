@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
@@ -33,7 +34,7 @@ func seedMoveCommand() *cobra.Command {
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(c *cobra.Command, _ []string) error {
-			sources := source.Sources{Root: "/", Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
+			sources := source.Sources{Root: "/", Log: slog.New(hints.NewTextHandler(os.Stderr, nil))}
 			if err := sources.MoveSecrets(c.Context()); err != nil {
 				return &exit{exitFail, err}
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -18,7 +19,7 @@ data and the credentials to /run, for the units that need them. It mounts nothin
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(c *cobra.Command, _ []string) error {
-			sources := source.Sources{Root: "/", Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
+			sources := source.Sources{Root: "/", Log: slog.New(hints.NewTextHandler(os.Stderr, nil))}
 			if err := sources.Collect(c.Context()); err != nil {
 				return &exit{exitFail, err}
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/selfunseal"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -34,7 +35,7 @@ func selfUnsealCommand() *cobra.Command {
 		Hidden:    true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			log := slog.New(hints.NewTextHandler(cmd.ErrOrStderr(), nil))
 			own := thisNode(log)
 			connect := func() (*vault.Client, error) { return nodestatus.LocalServer("/", own.serverAddr()) }
 			if args[0] == "watch" {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/slot"
 )
 
@@ -22,7 +23,7 @@ func slotCommand() *cobra.Command {
 			Args:   cobra.NoArgs,
 			Hidden: true,
 			RunE: func(c *cobra.Command, _ []string) error {
-				if err := run(c.Context(), slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil))); err != nil {
+				if err := run(c.Context(), slog.New(hints.NewTextHandler(c.ErrOrStderr(), nil))); err != nil {
 					return &exit{exitFail, err}
 				}
 				return nil

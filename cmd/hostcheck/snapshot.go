@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
@@ -67,7 +68,7 @@ systemd runs it about every 15 minutes, by hostcheck-snapshot.timer, and for ima
 }
 
 func takeSnapshot(ctx context.Context, now bool) error {
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	log := slog.New(hints.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	id, err := agent.ReadIdentity(node.IdentityPath)
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func takeSnapshot(ctx context.Context, now bool) error {
 	}
 	result, err := runSnapshot(ctx, id, now, log)
 	if err != nil && len(result.Sinks) == 0 {
-		result.Error = err.Error()
+		result.Error, result.Hint = err.Error(), hints.Of(err)
 	}
 	if result.At.IsZero() {
 		result.At = time.Now().UTC()
@@ -110,7 +111,7 @@ func takeSnapshot(ctx context.Context, now bool) error {
 func answerSnapshotCheck(ctx context.Context) error {
 	var reason string
 	if err := checkSnapshotAccess(ctx); err != nil {
-		reason = err.Error()
+		reason = hints.Render(err)
 	}
 	if err := os.WriteFile(change.SnapshotCheckedPath, []byte(reason), 0o600); err != nil {
 		return &exit{exitFail, err}

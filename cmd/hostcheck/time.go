@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
@@ -26,7 +27,7 @@ func setTimeCommand() *cobra.Command {
 			if !isService() {
 				return &exit{exitUsage, fmt.Errorf("this command is for systemd: start %s instead", timekeeper.Unit)}
 			}
-			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			log := slog.New(hints.NewTextHandler(cmd.ErrOrStderr(), nil))
 			setter := timekeeper.Setter{Clock: systemClock(), Set: setSystemClock, Log: log}
 			if err := setter.Run(); err != nil {
 				return &exit{exitFail, err}

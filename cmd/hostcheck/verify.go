@@ -134,7 +134,7 @@ func verify(ctx context.Context, f verifyFlags, stage control.Stage, format repo
 				fmt.Fprintln(os.Stderr, "hostcheck sees little of this host without root: sudo hostcheck verify")
 			}
 			var closeToken func()
-			h, closeToken = withToken(ctx, h, slog.New(slog.NewTextHandler(os.Stderr, nil)))
+			h, closeToken = withToken(ctx, h, slog.New(hints.NewTextHandler(os.Stderr, nil)))
 			defer closeToken()
 		}
 	case errors.Is(err, errNoBaseline):
@@ -148,7 +148,7 @@ func verify(ctx context.Context, f verifyFlags, stage control.Stage, format repo
 	result := check.Run(ctx, b, digest, h, stage, patiently())
 	doc := report.New(result, programVersion)
 	if f.publish {
-		if err := telemetry.Publish(doc, slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {
+		if err := telemetry.Publish(doc, slog.New(hints.NewTextHandler(os.Stderr, nil))); err != nil {
 			return &exit{exitUnknown, err}
 		}
 	}
@@ -197,7 +197,7 @@ func openHost(ctx context.Context, f verifyFlags, stage control.Stage) (host.Hos
 	}
 	options := host.LiveOptions{Root: f.root}
 	if stage == control.StageMember {
-		log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+		log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 		api, member := agent.NewMember(os.Getenv("CREDENTIALS_DIRECTORY"), thisNode(log).serverAddr(),
 			agent.NewSession(os.Getenv("CREDENTIALS_DIRECTORY"), node.IdentityPath, log), log)
 		if member.HasToken() {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
@@ -126,7 +127,7 @@ func (f *auditFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(auditHeap))
-	search.Problem = func(err error) { printErrLine(c, "imagebuild: "+page.PrintableLines(err.Error())) }
+	search.Problem = func(err error) { printErrLine(c, "imagebuild: "+page.PrintableLines(hints.Render(err))) }
 	search.Warn = func(text string) { auditWarning(c, text) }
 
 	out := bufio.NewWriterSize(c.OutOrStdout(), 64<<10)

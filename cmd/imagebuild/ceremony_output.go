@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -157,7 +158,7 @@ func nextStep(m *holder.Connection, command func(verb string) string) string {
 	case r == nil:
 		return fmt.Sprintf("No %s is running. The shares of %s are valid.", m.Purpose.Noun(), keyshares.Origin(m.Seal.Data.Rekey))
 	case r.Stage == keyshares.Foreign:
-		return r.InTheWay().Error()
+		return hints.Render(r.InTheWay())
 	case r.Stage == keyshares.Approving:
 		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nThe next holder runs: %s --id %.8[2]s",
 			m.Purpose.Noun(), r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()), approve)

@@ -2,12 +2,12 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -141,7 +141,7 @@ func TestInitSaysWhyItRefusesAValueOfACloud(t *testing.T) {
 		{"azure", "dns-zone", azureID(otherSubscription, "privateDnsZones/example.net"), "in another subscription"},
 		{"azure", "cluster", "vault--prod", "two dashes"},
 	} {
-		if _, err := draftRoot(a.cloud, a.changes()); !strings.Contains(fmt.Sprint(err), a.want) {
+		if _, err := draftRoot(a.cloud, a.changes()); !strings.Contains(hints.Render(err), a.want) {
 			t.Errorf("%v: got %v", a, err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestInitLimitsTheClientsOnGCP(t *testing.T) {
 
 func TestInitRefusesOneSubnetInTwoForms(t *testing.T) {
 	_, err := draftRoot("aws", map[string][]string{"subnet": {"subnet-0a", "subnet-0b", "arn:aws:ec2:eu-central-1:123456789012:subnet/subnet-0a"}})
-	if !strings.Contains(fmt.Sprint(err), "--subnet: subnet-0a is named more than once") {
+	if !strings.Contains(hints.Render(err), "--subnet: subnet-0a is named more than once") {
 		t.Errorf("got %v", err)
 	}
 }

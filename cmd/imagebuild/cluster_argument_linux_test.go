@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
@@ -63,7 +64,7 @@ func chosenBy(t *testing.T, line string) string {
 	c.SetErr(&warnings)
 	c.SetContext(t.Context())
 	if err := c.ValidateArgs(c.Flags().Args()); err != nil {
-		return err.Error()
+		return hints.Render(err)
 	}
 	return filepath.Base(cmp.Or(string(clusterOf(c).dir), "none")) + warnings.String()
 }

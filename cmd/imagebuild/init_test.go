@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -16,7 +17,7 @@ func requireRefusal(t *testing.T, c *cobra.Command, arguments, want string) {
 	c.SetArgs(strings.Fields(arguments))
 	c.SilenceErrors = true
 	c.SilenceUsage = true
-	if err := c.ExecuteContext(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+	if err := c.ExecuteContext(t.Context()); err == nil || !strings.Contains(hints.Render(err), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

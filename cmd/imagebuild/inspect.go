@@ -32,6 +32,8 @@ type verdictError struct {
 	error
 }
 
+func (e *verdictError) Unwrap() error { return e.error }
+
 type inspectFlags struct {
 	format                 *string
 	output                 string

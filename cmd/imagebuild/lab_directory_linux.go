@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
@@ -111,7 +112,7 @@ func newLabServeCommand() *cobra.Command {
 		Hidden: true,
 		Args:   oneDirectory,
 		RunE: func(c *cobra.Command, args []string) error {
-			return lab.Serve(c.Context(), args[0], slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil)))
+			return lab.Serve(c.Context(), args[0], slog.New(hints.NewTextHandler(c.ErrOrStderr(), nil)))
 		},
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
 	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
@@ -49,7 +50,7 @@ with install_url = "` + imagelab.RackInstallURL + `", out/image by default.`,
 			ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP) // the terminal was closed
 			defer stop()
 			s.Stdin, s.Stdout, s.Stderr = c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
-			s.Hardware.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
+			s.Hardware.Log = slog.New(hints.NewTextHandler(s.Stderr, nil))
 			err := s.Run(ctx)
 			if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 				return &verdictError{exit.ExitCode(), fmt.Errorf("%s: %w", filepath.Base(s.Command[0]), err)}

@@ -95,7 +95,7 @@ func checkLab(c *cobra.Command, o *imagelab.ClusterOptions) error {
 	case imagelab.SealTransit:
 		path, err := transitProgram(o.VaultBinary)
 		if err != nil {
-			return usage("--seal transit requires a Vault program: %v: set --vault-binary", err)
+			return usage("--seal transit requires a Vault program: %w: set --vault-binary", err)
 		}
 		o.VaultBinary = path
 	default:

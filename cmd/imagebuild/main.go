@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/alias"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/safeurl"
 	"github.com/strongroom/strongroom/internal/base/version"
@@ -40,7 +41,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	// Packer calls the plugin with these. Nothing but the protocol may go to standard output.
 	if len(args) > 0 && (args[0] == "describe" || args[0] == "start") {
 		if err := runPlugin(args, stderr); err != nil {
-			fmt.Fprintf(stderr, "imagebuild: %v\n", err)
+			fmt.Fprintf(stderr, "imagebuild: %v\n", hints.Render(err))
 			return exitFailure
 		}
 		return exitOK
@@ -49,7 +50,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process whatever it waits for
 	if err := startKeys(ctx, stderr); err != nil {
-		fmt.Fprintf(stderr, "imagebuild: %v\n", err)
+		fmt.Fprintf(stderr, "imagebuild: %v\n", hints.Render(err))
 		return exitFailure
 	}
 	root := newRootCommand()
@@ -80,7 +81,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 // describeFailure returns the text with which a command ends.
 func describeFailure(ctx context.Context, err error) string {
-	message := strings.ReplaceAll(err.Error(), "\n\t", "\n  ") // Libraries indent with tabs, which would be escaped.
+	message := strings.ReplaceAll(hints.Render(err), "\n\t", "\n  ") // Libraries indent with tabs, which would be escaped.
 	if ctx.Err() != nil {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted by a signal")
 	}

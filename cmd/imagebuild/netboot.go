@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 )
 
@@ -48,7 +49,7 @@ boots. In production, use your own web server, as "imagebuild help pxe" describe
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			log := slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil))
+			log := slog.New(hints.NewTextHandler(c.ErrOrStderr(), nil))
 			return serveNetboot(c.Context(), args[0], address, log)
 		},
 	}

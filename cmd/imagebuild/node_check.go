@@ -129,7 +129,7 @@ func checkNodeFile(stdin io.Reader, name string, image validate.Image) (validate
 		content, err = text.ReadFileUpTo(name, node.MaxConfigSize)
 	}
 	if err != nil {
-		return validate.Result{File: name, Mistakes: []validate.Finding{{Message: err.Error()}}, Notices: []validate.Finding{}}, nil
+		return validate.Result{File: name, Mistakes: []validate.Finding{{Message: hints.Render(err)}}, Notices: []validate.Finding{}}, nil
 	}
 	r, err := validate.Check(name, content, image)
 	if r.Valid {

@@ -100,7 +100,7 @@ them instead, and can be copied to another machine.`
 			err = failedNodes(outcomes)
 		}
 		if err != nil {
-			c.PrintErrln("imagebuild: warning: " + page.PrintableLines(err.Error()))
+			c.PrintErrln("imagebuild: warning: " + page.PrintableLines(hints.Render(err)))
 			return c.Context().Err()
 		}
 		_, err = fmt.Fprintf(c.OutOrStdout(), "It knows the keys of %s.\n", page.Plural(len(outcomes), "node", "nodes"))

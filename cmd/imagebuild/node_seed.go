@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -152,6 +153,6 @@ func checkFounder(c *cobra.Command, image validate.Image, checked validate.Resul
 		return fmt.Errorf("the node could not initialise its cluster, so no seed was written: %w", err)
 	}
 	c.PrintErrf("%s: notice: the node could not initialise a new cluster: %s\n", page.Printable(checked.File),
-		page.PrintableLines(err.Error()))
+		page.PrintableLines(hints.Render(err)))
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
@@ -40,7 +41,7 @@ A boot takes seconds with /dev/kvm. Without it, QEMU emulates the processor and 
   imagebuild prove out/image --format junit > junit.xml`,
 		Args: optionalImage(&dir),
 		RunE: func(c *cobra.Command, _ []string) error {
-			options.Log = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+			options.Log = slog.New(hints.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{ReplaceAttr: withoutTime}))
 			// The report of an earlier boot must not be taken for this one's.
 			node := filepath.Join(statement.ProofDir(dir), nodeReportName)
 			if err := os.Remove(node); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -346,7 +346,7 @@ func blockedMachines(steps []rack.Step) []error {
 	var blocked []error
 	for _, s := range steps {
 		if s.Action == rack.Blocked {
-			blocked = append(blocked, fmt.Errorf("%s: %s", s.Name, s.Detail))
+			blocked = append(blocked, fmt.Errorf("%s: %w", s.Name, s.Err))
 		}
 	}
 	return blocked
@@ -357,8 +357,7 @@ func planRack(steps []rack.Step, selection rack.Selection) commandline.Plan {
 	for _, s := range steps {
 		switch s.Action {
 		case rack.Blocked:
-			reason, _ := hints.Split(s.Detail)
-			plan.Warn("%s is blocked: %s", s.Name, reason)
+			plan.Warn("%s is blocked: %s", s.Name, hints.Line(s.Err))
 		case rack.Nothing, rack.Wait: // Their details change while a node starts.
 			plan.Step("%s: change nothing, and wait until it is a verified member.", s.Name)
 		default:

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -267,7 +268,7 @@ func runRehearsal(c *cobra.Command, o rehearse.Options) (result snapshot.Rehears
 	}
 	v, err := r.Observe(c.Context())
 	if err != nil {
-		r.Say("warning: the nodes will not learn the result: " + err.Error())
+		r.Say("warning: the nodes will not learn the result: " + hints.Render(err))
 	}
 	return backups.Rehearse(c.Context(), r, v, o)
 }

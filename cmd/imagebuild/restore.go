@@ -102,7 +102,7 @@ func warnOfOtherShares(c *cobra.Command, plan *commandline.Plan, m *snapshot.Man
 	}
 	view, err := cluster.observe()
 	if err != nil {
-		plan.Warn("The archive's key shares cannot be checked: %v", err)
+		plan.Warn("The archive's key shares cannot be checked: %v", hints.Render(err))
 		return
 	}
 	if warning := shares.Read(cluster.run, view).RestoreWarning(m.Keys); warning != "" {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
@@ -131,7 +132,7 @@ func TestReplaceBy(t *testing.T) {
 	command := []string{"sh", "-c", `echo "$STRONGROOM_NODE_ID $STRONGROOM_NODE_HOST $STRONGROOM_IMAGE_VERSION"; exit 3`}
 	r.ReplaceWith(rollout.Replacement{Destroy: command}, execTo(&out, os.Environ()))
 	err := r.Replace(t.Context(), m)
-	if out.String() != "n1 10.0.0.1 2.0.0\n" || err == nil || err.Error() != "sh: exit status 3" {
+	if out.String() != "n1 10.0.0.1 2.0.0\n" || err == nil || hints.Render(err) != "sh: exit status 3" {
 		t.Errorf("%q, %v", out.String(), err)
 	}
 }

@@ -126,7 +126,7 @@ func (f *fetchFlags) copyArchives(c *cobra.Command, offers backupfetch.Offers, u
 	fetched, err := offers.Fetch(c.Context(), directory)
 	if len(fetched) > 0 {
 		if err := backupfetch.Report(c.Context(), f.asked, directory, fetched[0].Manifest); err != nil {
-			printErrLine(c, "warning: "+page.PrintableLines(err.Error()))
+			printErrLine(c, "warning: "+page.PrintableLines(hints.Render(err)))
 		}
 	}
 	return fetched, errors.Join(unlisted, err)

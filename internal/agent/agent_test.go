@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -89,7 +90,7 @@ func TestServerProbe(t *testing.T) {
 	}
 
 	stranger := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "*.example.net")
-	if _, err := probe(serve(t, vault, stranger), creds).check(context.Background()); err == nil || err.Error() != "Vault does not respond" {
+	if _, err := probe(serve(t, vault, stranger), creds).check(context.Background()); err == nil || hints.Render(err) != "Vault does not respond" {
 		t.Errorf("a Vault with a stranger's certificate is believed: %v", err)
 	}
 	if _, err := probe(addr, node.Credentials{}).check(context.Background()); err == nil {

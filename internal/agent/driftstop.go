@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -83,7 +84,7 @@ func (a *Agent) withdraw(ctx context.Context, why error) {
 	if err == nil {
 		err = a.Withdraw(ctx, id, func(did string) { a.Log.InfoContext(ctx, did) }, func(ctx context.Context) error {
 			// The mark first: without it, a stopped server looks as if an operator had stopped it.
-			if err := os.WriteFile(a.driftMark(), []byte(why.Error()+"\n"), 0o600); err != nil {
+			if err := os.WriteFile(a.driftMark(), []byte(hints.Render(why)+"\n"), 0o600); err != nil {
 				return fmt.Errorf("cannot mark the server as stopped: %w", err)
 			}
 			if err := a.Units.Stop(ctx, a.Server.Unit); err != nil {

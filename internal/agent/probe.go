@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -60,7 +61,7 @@ func (p *serverProbe) check(ctx context.Context) (telemetry.Health, error) {
 	p.license = cmp.Or(response.License.ExpiryTime, p.license)
 	reason := ""
 	if err != nil {
-		reason = err.Error()
+		reason = hints.Render(err)
 		p.health, p.err = telemetry.Health{}, errors.New(p.product.Name+" does not respond")
 	}
 	if p.trouble.changed(reason) && reason != "" {

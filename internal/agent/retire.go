@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
@@ -95,11 +94,7 @@ func (a *Agent) reportRetirement(s lifecycle.Status) {
 	for i, state := range lifecycle.States {
 		states[i] = string(state)
 	}
-	reason, hint := hints.Split(s.Reason)
-	if hint != "" {
-		reason += "; " + hint
-	}
-	r := telemetry.Retirement{State: string(s.State), States: states, Reason: reason}
+	r := telemetry.Retirement{State: string(s.State), States: states, Reason: s.Reason}
 	a.Exporter.SetRetirement(r)
 	if err := a.Journal.Retirement(r); err != nil {
 		a.Log.Warn("cannot write to the journal", "error", err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
@@ -18,7 +19,7 @@ func TestAuditDeviceThatNoMemberOpensCostsEachOneStepDown(t *testing.T) {
 	eventually.Succeeds(t, "a node keeps the leadership", 4*waitLong, func() error {
 		active := w.active()
 		err := w.handOver(active)
-		if strings.Contains(fmt.Sprint(err), "has already stepped down") {
+		if strings.Contains(hints.Render(err), "has already stepped down") {
 			return nil
 		}
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -104,7 +105,7 @@ func (w *auditedWorld) handOver(m *member) error {
 func (w *auditedWorld) requireStaysActive(reason string) {
 	w.t.Helper()
 	m := w.active()
-	if err := w.handOver(m); !strings.Contains(fmt.Sprint(err), reason) || w.active() != m {
+	if err := w.handOver(m); !strings.Contains(hints.Render(err), reason) || w.active() != m {
 		w.t.Fatalf("got %v, want %s to stay active because of %q", err, m.id, reason)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -51,7 +52,7 @@ func TestContact(t *testing.T) {
 			own, id := openBaoStandby(t)
 			own.answers["sys/storage/raft/autopilot/state"] = c.state
 			err := joinerOf(t, own, id, withAgentToken).Once(t.Context())
-			if c.part == "" && err != nil || c.part != "" && (err == nil || !strings.Contains(err.Error(), c.part)) {
+			if c.part == "" && err != nil || c.part != "" && (err == nil || !strings.Contains(hints.Render(err), c.part)) {
 				t.Errorf("got %v, want %q", err, c.part)
 			}
 		})

@@ -58,7 +58,7 @@ func (j *Joiner) freeLockOfEarlierBoot(ctx context.Context) {
 // depart makes one attempt to run act, which costs the cluster this voter.
 func (j *Joiner) depart(ctx context.Context, d *quorum.Removal, act func(context.Context) error) error {
 	if err := j.token(ctx); err != nil {
-		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %v", err)
+		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %w", err)
 	}
 	return j.explain(d.Run(ctx, act))
 }
@@ -74,9 +74,9 @@ func (j *Joiner) explain(err error) error {
 		return &Refusal{Kind: ByLock, Reason: err.Error(),
 			hint: fmt.Sprintf("wait until that node has left, or %s after it stopped renewing the lock", j.Limits.Lock)}
 	case quorum.NoAccess(err):
-		return failed(lockHint, "%v", err)
+		return failed(lockHint, "%w", err)
 	case errors.As(err, &request):
-		return failed(tokenHint(err), "%v", err)
+		return failed(tokenHint(err), "%w", err)
 	}
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -218,7 +219,7 @@ func TestLocalServerDecides(t *testing.T) {
 			switch {
 			case c.part == "" && err != nil:
 				t.Error(err)
-			case c.part != "" && (err == nil || !strings.Contains(err.Error(), c.part) || asRefusal(err).Final != c.final):
+			case c.part != "" && (err == nil || !strings.Contains(hints.Render(err), c.part) || asRefusal(err).Final != c.final):
 				t.Errorf("got %v, want %q", err, c.part)
 			}
 			if own.count("sys/storage/raft/join") > 0 || own.count("sys/init") > 0 {
@@ -288,10 +289,10 @@ func TestRemovedAndListed(t *testing.T) {
 				}
 				return
 			}
-			if err == nil || !strings.Contains(err.Error(), c.part) || asRefusal(err).Final != c.final {
+			if err == nil || !strings.Contains(hints.Render(err), c.part) || asRefusal(err).Final != c.final {
 				t.Errorf("got %v, want %q", err, c.part)
 			}
-			if waits := strings.Contains(fmt.Sprint(err), "wait until the cluster has an active node"); waits != (c.part == unconfirmed) {
+			if waits := strings.Contains(hints.Render(err), "wait until the cluster has an active node"); waits != (c.part == unconfirmed) {
 				t.Errorf("got %v; only a removal that nobody has confirmed must advise waiting", err)
 			}
 			if restarts > 1 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -60,7 +61,7 @@ func TestFind(t *testing.T) {
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Error(diff)
 			}
-			if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(err.Error(), c.err)) {
+			if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(hints.Render(err), c.err)) {
 				t.Errorf("got %v, want %q", err, c.err)
 			}
 		})
@@ -95,6 +96,6 @@ func FuzzAnswers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		_, _ = parseMark("mark", b)
 		_ = older(string(b), "1.21.1")
-		_ = explainJoin(string(b)).Error()
+		_ = hints.Render(explainJoin(string(b)))
 	})
 }

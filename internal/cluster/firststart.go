@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -68,6 +69,9 @@ func (c checked) isUnreachable() bool {
 type UnreachableMinorityError struct{ Err error }
 
 func (e UnreachableMinorityError) Error() string { return e.Err.Error() }
+
+// ErrorHint is for package hints.
+func (e UnreachableMinorityError) ErrorHint() string { return hints.Of(e.Err) }
 
 // bootstrapTime is how long a new cluster may take to get the logins and policies of its nodes.
 const bootstrapTime = 3 * time.Minute

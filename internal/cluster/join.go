@@ -23,7 +23,7 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 		if errors.Is(err, syscall.EWOULDBLOCK) {
 			return "", failed("wait until it has finished", "another process is joining this node: it holds %s", j.LockPath)
 		}
-		return "", failed("check the directory; the agent's unit and its AppArmor profile allow it to write there", "cannot lock: %v", err)
+		return "", failed("check the directory; the agent's unit and its AppArmor profile allow it to write there", "cannot lock: %w", err)
 	}
 	defer unlock()
 	if err := j.notRetired(); err != nil { // since this pass began
@@ -34,7 +34,7 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 	}
 	// Before the request, because its response may be lost.
 	if err := ExpectCluster(j.StateDir, j.Identity.NodeID, p.leader.state.clusterID); err != nil {
-		return "", failed("check that the data partition has room", "cannot record which cluster this node joins: %v", err)
+		return "", failed("check that the data partition has room", "cannot record which cluster this node joins: %w", err)
 	}
 	limited, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -43,7 +43,7 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 		"retry":          false,
 	}
 	if err := p.leader.route.addTo(request); err != nil {
-		return "", failed("check the TLS material of this node", "cannot read the client certificate: %v", err)
+		return "", failed("check the TLS material of this node", "cannot read the client certificate: %w", err)
 	}
 	if p.leader.serverName != "" {
 		request["leader_tls_servername"] = p.leader.serverName

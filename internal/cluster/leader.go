@@ -95,9 +95,8 @@ func (j *Joiner) checkConflict(ctx context.Context, p *pass) error {
 	if err := j.Session.Keep(limited, client); err != nil && !j.Session.HasToken() {
 		canLogInLater := errors.As(err, new(refusedAddressError)) // through its own server
 		if j.NonVoters && !canLogInLater {
-			reason, _ := hints.Split(err.Error())
 			return noLogin("create the login role before the node joins: see imagebuild help create-roles",
-				"this node would join as a non-voter and never be promoted: "+reason)
+				"this node would join as a non-voter and never be promoted: "+hints.Line(err))
 		}
 		p.nonVoter = j.NonVoters
 		j.Log.WarnContext(ctx, "joining without a check for duplicate members", "error", err)

@@ -34,7 +34,7 @@ func (j *Joiner) Leave(ctx context.Context) (did string, err error) {
 		return "no step-down needed: this node is a standby", nil
 	}
 	if err := j.token(ctx); err != nil {
-		return fmt.Sprintf("cannot step down: %v; the server gives up leadership when it stops", err), nil
+		return fmt.Sprintf("cannot step down: %v; the server gives up leadership when it stops", hints.Render(err)), nil
 	}
 	members, err := j.server.RaftConfiguration(ctx, j.Session.Reveal())
 	if err == nil && !slices.ContainsFunc(members, func(m vault.RaftServer) bool { return m.Voter && m.ID != j.Identity.NodeID }) {
@@ -89,7 +89,7 @@ type Retirement struct {
 func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	retired, err := j.marks.read(retiredMark)
 	if err != nil {
-		return failed("check the file", "cannot tell whether this node is retired: %v", err)
+		return failed("check the file", "cannot tell whether this node is retired: %w", err)
 	}
 	if retired != nil {
 		how.Done(fmt.Sprintf("this node was already retired at %s", stamp(retired.At)))
@@ -114,7 +114,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 		return failed("unseal it, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server is not an unsealed member")
 	}
 	if err := j.token(ctx); err != nil {
-		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %v", err)
+		return failed("see imagebuild help policies for the agent's token", "removing a peer needs a token: %w", err)
 	}
 	if how.RiskQuorum {
 		err = j.forceRetire(ctx, how, own)
@@ -136,7 +136,7 @@ func (j *Joiner) forceRetire(ctx context.Context, how Retirement, own serverStat
 		return j.explain(err)
 	}
 	if err := s.SafeToRemove(j.Identity.NodeID, true); err != nil {
-		how.Done("ignored: " + err.Error())
+		how.Done("ignored: " + hints.Render(err))
 	}
 	if len(s.Members) > 1 {
 		if err := j.stepDownOnce(ctx, how.Done); err != nil {

@@ -28,7 +28,7 @@ func (j *Joiner) notRetired() error {
 	switch {
 	case err != nil:
 		return refuse("check the file; a retired node is replaced and not used again",
-			"cannot tell whether this node is retired: %v", err)
+			"cannot tell whether this node is retired: %w", err)
 	case retired != nil:
 		return refuse("create a new node with a new id and empty data partitions",
 			"this node (%s) was retired at %s: %s", retired.NodeID, stamp(retired.At), retired.Why)
@@ -37,7 +37,7 @@ func (j *Joiner) notRetired() error {
 }
 
 func checkFailed(err error) *Refusal {
-	return &Refusal{Kind: ByGate, Reason: err.Error(), hint: FailedControlsHint}
+	return &Refusal{Kind: ByGate, Reason: err.Error(), hint: hints.Of(hints.With(err, FailedControlsHint))}
 }
 
 // api waits until the local server responds.
@@ -84,7 +84,7 @@ func (j *Joiner) local(ctx context.Context, p *pass) (State, error) {
 	member, err := j.marks.read(memberMark)
 	switch {
 	case err != nil:
-		return "", refuse("check the file; on a node that never joined it can be deleted", "cannot tell whether this node was a member: %v", err)
+		return "", refuse("check the file; on a node that never joined it can be deleted", "cannot tell whether this node was a member: %w", err)
 	case member != nil && member.NodeID == j.Identity.NodeID:
 		return "", refuse("run imagebuild node reset for this node; or remove the old peer (sys/storage/raft/remove-peer), and create a node with a new id and empty data partitions",
 			"this node (%s) was a member since %s, and its server has no data: the data was wiped or lost", member.NodeID, stamp(member.At))
@@ -102,9 +102,8 @@ func (j *Joiner) admitted(ctx context.Context) error {
 		return nil
 	}
 	j.state = Held
-	reason, hint := hints.Split(err.Error())
-	hint = cmp.Or(hint, "the node joins by itself when its group puts the instance in service")
-	return failed(hint, "this node joins only when its instance is in service: %s", reason)
+	hint := cmp.Or(hints.Of(err), "the node joins by itself when its group puts the instance in service")
+	return failed(hint, "this node joins only when its instance is in service: %s", hints.Line(err))
 }
 
 // checkRun checks this host once more before the join.

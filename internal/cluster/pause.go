@@ -64,7 +64,7 @@ func (j *Joiner) spareWithoutLock(ctx context.Context, how Pause, refused error)
 	mayBeRemedy := how.Witnessed || !j.LocalState(ctx).Condition.Serves()
 	if !mayBeRemedy || how.Enough == nil {
 		return failed("as an admin, select all members, so that the client can check the quorum instead",
-			"cannot check the quorum: %v", refused)
+			"cannot check the quorum: %w", refused)
 	}
 	if !how.Enough(j.serving(ctx, how.Members)) {
 		return failed("imagebuild node status shows the other members",

@@ -40,7 +40,10 @@ type Refusal struct {
 	lacksLogin bool // as is usual until a new cluster's bootstrap has finished
 }
 
-func (r *Refusal) Error() string { return hints.Text(r.Reason, r.hint) }
+func (r *Refusal) Error() string { return r.Reason }
+
+// ErrorHint is for package hints.
+func (r *Refusal) ErrorHint() string { return r.hint }
 
 // refuse returns a final refusal.
 func refuse(hint, reason string, args ...any) *Refusal {
@@ -49,11 +52,11 @@ func refuse(hint, reason string, args ...any) *Refusal {
 	return r
 }
 
-// failed returns a refusal that may pass by itself. The hint of an error that the reason quotes follows the given one.
+// failed returns a refusal that may pass by itself. The hint of an error that the reason quotes with %w follows the given one.
 func failed(hint, reason string, args ...any) *Refusal {
-	message, quotedHint := hints.Split(fmt.Sprintf(reason, args...))
-	both := slices.DeleteFunc([]string{hint, quotedHint}, func(h string) bool { return h == "" })
-	return &Refusal{Kind: ByJoin, Reason: message, hint: strings.Join(both, "; ")}
+	err := fmt.Errorf(reason, args...)
+	both := slices.DeleteFunc([]string{hint, hints.Of(err)}, func(h string) bool { return h == "" })
+	return &Refusal{Kind: ByJoin, Reason: hints.Line(err), hint: strings.Join(both, "; ")}
 }
 
 func asRefusal(err error) *Refusal {
@@ -61,5 +64,5 @@ func asRefusal(err error) *Refusal {
 	if errors.As(err, &r) {
 		return r
 	}
-	return failed("", "%v", err)
+	return failed("", "%w", err)
 }

@@ -72,7 +72,7 @@ func (j *Joiner) isRemoved(ctx context.Context, own serverState) (bool, error) {
 func unconfirmedRemoval(cause error) *Refusal {
 	return failed("try again when this node reaches an active node through its join block; "+
 		"if you know that its peer is gone, hostcheck leave --retire --risk-quorum marks the node as retired",
-		"the server reports that it was removed, which may be wrong, and no active node confirms it: %v", cause)
+		"the server reports that it was removed, which may be wrong, and no active node confirms it: %w", cause)
 }
 
 // isRemovedSince reports whether this node's own request has removed it. A report that is newer than the request needs no

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -230,7 +231,7 @@ func TestTwoRetireAtOnce(t *testing.T) {
 						err := joiners[m].Retire(t.Context(), Retirement{Wait: wait, Done: func(string) {}, Waiting: func(why error) {
 							mu.Lock()
 							defer mu.Unlock()
-							waited[m.id] = append(waited[m.id], why.Error())
+							waited[m.id] = append(waited[m.id], hints.Render(why))
 						}})
 						results <- result{m, err}
 					}()
@@ -260,7 +261,7 @@ func TestTwoRetireAtOnce(t *testing.T) {
 				if !replaced {
 					reason := "its failure tolerance is 0"
 					// Under the writes, autopilot at times counts the other voter as unhealthy.
-					if lagging := "0 of the 1 remaining voters are healthy"; strings.Contains(fmt.Sprint(second.err), lagging) {
+					if lagging := "0 of the 1 remaining voters are healthy"; strings.Contains(hints.Render(second.err), lagging) {
 						reason = lagging
 					}
 					expectRefusal(t, second.err, ByQuorum, true, reason)
@@ -298,7 +299,7 @@ func TestHolderOfTheLockDies(t *testing.T) {
 		}
 		expectRefusal(t, lives.Retire(t.Context(), now(func(string) {})), ByLock, false, holder.id+" is leaving")
 		var waited []string
-		if err := lives.Retire(t.Context(), Retirement{Wait: time.Minute, Done: func(string) {}, Waiting: func(why error) { waited = append(waited, why.Error()) }}); err != nil {
+		if err := lives.Retire(t.Context(), Retirement{Wait: time.Minute, Done: func(string) {}, Waiting: func(why error) { waited = append(waited, hints.Render(why)) }}); err != nil {
 			t.Fatalf("%v; %q", err, waited)
 		}
 		if after := time.Since(taken); after < quickLimits().Lock || len(waited) == 0 {
@@ -374,7 +375,7 @@ func TestPolicyOfTheLock(t *testing.T) {
 			}
 		}
 		err := j.server.Write(t.Context(), quorum.LockPath, j.Session.Reveal(), map[string]any{"data": map[string]string{"holder": "x"}}, nil)
-		if err == nil || !strings.Contains(err.Error(), "check-and-set parameter required") {
+		if err == nil || !strings.Contains(hints.Render(err), "check-and-set parameter required") {
 			t.Errorf("a write that does not say what it replaces: %v", err)
 		}
 	})

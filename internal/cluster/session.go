@@ -27,6 +27,8 @@ func (e deniedLoginError) Unwrap() error { return e.error }
 // refusedAddressError is the error of a login whose role is bound to other addresses. See [Joiner.BindLogins].
 type refusedAddressError struct{ error }
 
+func (e refusedAddressError) ErrorHint() string { return hints.Of(e.error) }
+
 // Session is the agent's token: a credential, or the result of a login with the node's TLS certificate. It
 // is renewed in time, and replaced by a new login when renewal fails. It is safe for concurrent use.
 type Session struct {

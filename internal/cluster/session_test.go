@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -32,7 +33,7 @@ func TestAbortedLoginDoesNotHoldUpTheNext(t *testing.T) {
 	reason := errors.New("the server is slow")
 	aborted, abort := context.WithCancelCause(t.Context())
 	abort(reason)
-	if err := session.Keep(aborted, server); !errors.Is(err, reason) || strings.Contains(err.Error(), "the role has to exist") {
+	if err := session.Keep(aborted, server); !errors.Is(err, reason) || strings.Contains(hints.Render(err), "the role has to exist") {
 		t.Errorf("got %v, want only the reason of the abort", err)
 	}
 	must.NoError(t, session.Keep(t.Context(), server))
@@ -62,7 +63,7 @@ func TestOnlyARefusedLoginBlamesTheRole(t *testing.T) {
 		}))
 		err := session.Keep(t.Context(), vault.Over(&http.Transport{}, server.URL, time.Minute))
 		server.Close()
-		if err == nil || strings.Contains(err.Error(), "the role has to exist") != blames {
+		if err == nil || strings.Contains(hints.Render(err), "the role has to exist") != blames {
 			t.Errorf("status %d: %v", status, err)
 		}
 	}

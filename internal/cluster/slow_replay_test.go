@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
@@ -276,7 +277,7 @@ func TestSlowReplayWithKeyHolders(t *testing.T) {
 				eventually.Succeeds(t, "the join is refused for good", waitLong, func() error {
 					err := j.Once(t.Context())
 					refusal, isRefused := errors.AsType[*Refusal](err)
-					if !isRefused || !refusal.Final || !strings.Contains(err.Error(), "accepts no key share") {
+					if !isRefused || !refusal.Final || !strings.Contains(hints.Render(err), "accepts no key share") {
 						return fmt.Errorf("the join ends with %v", err)
 					}
 					return nil

@@ -23,7 +23,7 @@ func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error
 	}
 	clusterID, wasMember, err := FormerMember(j.StateDir, j.Identity.NodeID)
 	if err != nil {
-		return failed("check the file", "cannot tell whether this node was a member: %v", err)
+		return failed("check the file", "cannot tell whether this node was a member: %w", err)
 	}
 	if !wasMember && !own.initialized {
 		how.Wait = 0 // no peer is expected, so none is waited for

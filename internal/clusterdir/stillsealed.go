@@ -18,6 +18,5 @@ func explainStillSealed(name string, err error, unseal string) string {
 	if errors.Is(err, operator.ErrStillSealed) {
 		return fmt.Sprintf("%s has enough shares, and stays sealed until it has received the cluster's data. If that does not end, run: %s", name, unseal)
 	}
-	reason, _ := hints.Split(err.Error())
-	return fmt.Sprintf("%s gets no share from you: %s. For the remedy, run: %s", name, reason, unseal)
+	return fmt.Sprintf("%s gets no share from you: %s. For the remedy, run: %s", name, hints.Line(err), unseal)
 }

@@ -14,8 +14,7 @@ import (
 // NotReadyReason says what keeps the node from being a verified member, or returns "".
 func (n Node) NotReadyReason() string {
 	if !n.Answers() {
-		reason, _ := hints.Split(n.Err.Error())
-		return "the node cannot be asked: " + reason
+		return "the node cannot be asked: " + hints.Line(n.Err)
 	}
 	if n.IsSealedOnPurpose() {
 		return "the server is held, because it was sealed on purpose"

@@ -13,8 +13,7 @@ func (r *Run) Retry(ctx context.Context, schedule wait.Schedule, try func() erro
 	return schedule.Retry(ctx, func() error {
 		err := try()
 		if err != nil && ctx.Err() == nil {
-			reason, _ := hints.Split(err.Error())
-			r.Progress.Wait("waiting: " + reason)
+			r.Progress.Wait("waiting: " + hints.Line(err))
 		}
 		return err
 	})

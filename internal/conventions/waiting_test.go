@@ -36,7 +36,8 @@ func eachProductFile(t *testing.T, visit func(name string, file *ast.File)) {
 		if err != nil {
 			return err
 		}
-		forTests := strings.HasSuffix(name, "test") || entry.Name() == "testdata" || name == "internal/testkit" || name == "internal/e2e"
+		isTestHelper := strings.HasSuffix(name, "test") && entry.Name() != "attest"
+		forTests := isTestHelper || entry.Name() == "testdata" || name == "internal/testkit" || name == "internal/e2e"
 		if entry.IsDir() && forTests {
 			return fs.SkipDir
 		}

@@ -28,6 +28,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/packagedate"
 	"github.com/strongroom/strongroom/internal/image/lock"
@@ -549,7 +550,7 @@ func TestBootstrapErrors(t *testing.T) {
 			spec.CacheDir = t.TempDir()
 			a := open(t, spec)
 			err := a.BaseTree(t.Context())
-			if err == nil || !strings.Contains(err.Error(), c.want) || hintOf(err) == "" {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) || hintOf(err) == "" {
 				t.Errorf("got %v (hint %q), want %q with a hint", err, hintOf(err), c.want)
 			}
 			if left, _ := filepath.Glob(filepath.Join(spec.CacheDir, "*-*")); len(left) > 0 {

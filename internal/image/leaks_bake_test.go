@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
@@ -102,11 +103,11 @@ func TestLeakGateHolds(t *testing.T) {
 		t.Fatal("the gate let a token through")
 	}
 	for _, want := range []string{"leak gate: ", "/srv/ci.conf:2: ", "GitHub", "(github-pat ", "remove it, revoke the secret"} {
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("error %q, want %q in it", err, want)
 		}
 	}
-	if strings.Contains(err.Error(), token) || !strings.Contains(err.Error(), "allow_leak") {
+	if strings.Contains(hints.Render(err), token) || !strings.Contains(hints.Render(err), "allow_leak") {
 		t.Errorf("error %q", err)
 	}
 	if err := a.RootFilesystem(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot run step") {
@@ -121,7 +122,7 @@ func TestLeakGateHolds(t *testing.T) {
 		t.Errorf("with an allowance: %v", err)
 	}
 	unused := slices.Concat(allow, []leaks.Allowance{{Path: "/srv/ci.conf", Kind: "netrc", Reason: "a test's"}})
-	if err := finalized(t, "debian/trixie", vault, unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "allowance of netrc in /srv/ci.conf matches no finding") {
+	if err := finalized(t, "debian/trixie", vault, unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(hints.Render(err), "allowance of netrc in /srv/ci.conf matches no finding") {
 		t.Errorf("with an allowance of nothing: %v", err)
 	}
 }

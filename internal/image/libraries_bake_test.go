@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
@@ -32,7 +33,7 @@ func TestMissingLibrary(t *testing.T) {
 		}
 		return a.Finalize(t.Context())
 	}
-	if err := finalize("true"); err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
+	if err := finalize("true"); err == nil || !strings.Contains(hints.Render(err), "/usr/bin/vault cannot start") || !strings.Contains(hints.Render(err), imagetest.MissingLibrary) {
 		t.Errorf("error %v, want the program and its library", err)
 	}
 	if err := finalize("cd /usr/lib/x86_64-linux-gnu && cp libc.so.6 " + imagetest.MissingLibrary); err != nil {

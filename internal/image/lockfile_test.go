@@ -107,7 +107,7 @@ func TestCheckLock(t *testing.T) {
 		s, f := spec, someLock()
 		c.change(&s, &f)
 		err := checkLock(f, s, programs)
-		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), c.hint) {
+		if err == nil || !strings.Contains(hints.Render(err), c.want) || !strings.Contains(hints.Render(err), c.hint) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -164,6 +164,6 @@ func TestWriteLock(t *testing.T) {
 }
 
 func hintOf(err error) string {
-	_, hint := hints.Split(err.Error())
+	hint := hints.Of(err)
 	return hint
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
@@ -27,7 +28,7 @@ func TestScanInTheBackgroundStopsTheBake(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := a.LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "/srv/ci.conf:1: ") {
+	if err := a.LeakGate(t.Context()); err == nil || !strings.Contains(hints.Render(err), "/srv/ci.conf:1: ") {
 		t.Errorf("got %v, want the token's place", err)
 	}
 	if err := a.Manifest(t.Context()); err == nil {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestProxyEnvironment(t *testing.T) {
@@ -62,7 +64,7 @@ func TestErrorOfAptNamesTheProxy(t *testing.T) {
 	setProxies(t, map[string]string{"HTTP_PROXY": "http://me:PLANTED@proxy.example.net:3128"})
 	s := goodSpec()
 	s.Mirror = "http://mirror.example.net/debian"
-	got := explainArchive(errors.New("E: Failed to fetch http://mirror.example.net/debian/InRelease  403  Forbidden"), s).Error()
+	got := hints.Render(explainArchive(errors.New("E: Failed to fetch http://mirror.example.net/debian/InRelease  403  Forbidden"), s))
 	if !strings.Contains(got, "through the proxy proxy.example.net:3128: ") || strings.Contains(got, "PLANTED") {
 		t.Errorf("got %s", got)
 	}

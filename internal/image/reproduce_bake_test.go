@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
 
@@ -52,7 +53,7 @@ func TestLockOfAnotherImage(t *testing.T) {
 	if err := f.Write(spec.LockFile); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := New(spec, nil); err == nil || !strings.Contains(err.Error(), "program /usr/bin/vault is in the lock") || !strings.Contains(hintOf(err), "imagebuild lock --update") {
+	if _, err := New(spec, nil); err == nil || !strings.Contains(hints.Render(err), "program /usr/bin/vault is in the lock") || !strings.Contains(hintOf(err), "imagebuild lock --update") {
 		t.Errorf("%v, hint %s", err, hintOf(err))
 	}
 }
@@ -89,7 +90,7 @@ func TestSupersededPackages(t *testing.T) {
 		"it is still at http://snapshot.debian.org/archive/debian/" + f.Snapshot + "/pool/main/a/acpid/acpid_2.0.1-1_amd64.deb",
 		"package zstd: locked is ", "the archive has the same version with SHA-256 ",
 	} {
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("the error does not say %q: %v", want, err)
 		}
 	}

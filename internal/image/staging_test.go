@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 var quiet = slog.New(slog.DiscardHandler)
@@ -85,7 +87,7 @@ func TestNewChecksWhereTheImageGoes(t *testing.T) {
 		spec := goodSpec()
 		spec.OutputDir, spec.CacheDir = filepath.Join(dir, "out/image"), filepath.Join(dir, "cache")
 		change(&spec, path)
-		if _, err := New(spec, quiet); err == nil || !strings.Contains(err.Error(), "cannot write "+path+": ") || !strings.Contains(err.Error(), "hint: ") {
+		if _, err := New(spec, quiet); err == nil || !strings.Contains(hints.Render(err), "cannot write "+path+": ") || !strings.Contains(hints.Render(err), "hint: ") {
 			t.Errorf("%s: %v", path, err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
 
@@ -82,7 +83,7 @@ func TestUpdatesOfAMirror(t *testing.T) {
 					t.Errorf("packages of a lock come from %v, %v", roots, err)
 				}
 			}
-			if (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
+			if (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(hints.Render(err), c.wrong) {
 				t.Errorf("%v, want %q", err, c.wrong)
 			}
 			var got []string

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 )
 
@@ -100,7 +101,7 @@ func TestListenersAndDestinationsThatCannotWorkAreRefused(t *testing.T) {
 		{tcpListener(`address = "0.0.0.0:443"`) + tcpListener(`address = "0.0.0.0:8200"`), "", []string{"api_port", "443"}},
 	} {
 		_, err := parseWithServer(c.server, "", c.parameters...)
-		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+		if (err == nil) != (c.want == "") || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: %v, want %q", c.server, err, c.want)
 		}
 	}

@@ -55,7 +55,7 @@ func trimmedURL(key, text string, check func(string) error, example string) (str
 		example = "add it, even if it is 443, which a browser hides; " + example
 	}
 	if err != nil {
-		return invalid(example, "%s: %v", key, err)
+		return invalid(example, "%s: %w", key, err)
 	}
 	return text, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -314,7 +315,7 @@ func TestBlockErrors(t *testing.T) {
 			if !errors.As(err, &got) {
 				t.Fatalf("got %v, want ConfigErrors", err)
 			}
-			if strings.Contains(err.Error(), "PLANTED") {
+			if strings.Contains(hints.Render(err), "PLANTED") {
 				t.Errorf("a secret is quoted: %v", err)
 			}
 			lines := map[int]string{}
@@ -370,7 +371,7 @@ func TestJoinNeedsPeers(t *testing.T) {
 
 func TestLicenseIsForVault(t *testing.T) {
 	_, err := node.Parse("node.hcl", []byte(top+"license {\n  key = \"file:/etc/vault.hclic\"\n}"), node.Image{Server: "openbao", ClusterPort: 8201})
-	if err == nil || !strings.Contains(err.Error(), "license is for Vault Enterprise") {
+	if err == nil || !strings.Contains(hints.Render(err), "license is for Vault Enterprise") {
 		t.Errorf("got %v", err)
 	}
 }

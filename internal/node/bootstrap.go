@@ -182,7 +182,7 @@ func clusterID(key, text string) (string, error) {
 // holderKey is the public key of a person.
 func holderKey(_, text string) (string, error) {
 	if _, err := agekey.Parse(text); err != nil {
-		message, hint := hints.Split(err.Error())
+		message, hint := hints.Line(err), hints.Of(err)
 		return invalid(hint, "%s", message)
 	}
 	return text, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -154,10 +155,10 @@ func TestBootstrapErrors(t *testing.T) {
 				t.Fatal("the test changes nothing")
 			}
 			_, err := node.Parse("node.hcl", []byte(top+strings.Replace(bootstrapBlock, c.from, c.to, 1)), node.Image{Server: "vault", ClusterPort: 8201})
-			if err == nil || !strings.Contains(err.Error(), c.want) {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
-			if err != nil && (strings.Contains(err.Error(), "SECRET") || strings.Contains(err.Error(), "hvs.")) {
+			if err != nil && (strings.Contains(hints.Render(err), "SECRET") || strings.Contains(hints.Render(err), "hvs.")) {
 				t.Errorf("a secret is quoted: %v", err)
 			}
 		})

@@ -1,10 +1,10 @@
 package node_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -42,7 +42,7 @@ func TestClientListenerRefusals(t *testing.T) {
 		{listenerFiles, "tls { ca = \"file:/company.pem\" }\n", "ca is the same as tls.ca"},
 		{listenerFiles, "operator {\nclients = [\"10.0.8.1\"]\nca = \"file:/company.pem\"\n}\n", "ca is the same as operator.ca"},
 	} {
-		if _, err := parseWithListener(c.inBlock, c.beside); !strings.Contains(fmt.Sprint(err), c.want) {
+		if _, err := parseWithListener(c.inBlock, c.beside); !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("got %v, want %s", err, c.want)
 		}
 	}

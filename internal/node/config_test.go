@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -176,7 +177,7 @@ func TestParseEncodings(t *testing.T) {
 // checkMessage checks that an error fits on the screen of a serial console, and does not control it.
 func checkMessage(t *testing.T, err error) {
 	t.Helper()
-	text := err.Error()
+	text := hints.Render(err)
 	if lines := strings.Count(text, "\n") + 1; lines > 17 || len(text) > 8000 {
 		t.Errorf("a message of %d lines, %d bytes", lines, len(text))
 	}
@@ -187,7 +188,7 @@ func checkMessage(t *testing.T, err error) {
 
 func TestConfigErrorsAreBounded(t *testing.T) {
 	_, err := node.Parse("node.hcl", []byte(good+strings.Repeat("a = b\n", 100)), image)
-	if err == nil || !strings.HasSuffix(err.Error(), "\nerrors not shown: 91") {
+	if err == nil || !strings.HasSuffix(hints.Render(err), "\nerrors not shown: 91") {
 		t.Errorf("got %v", err)
 	}
 	checkMessage(t, err)

@@ -1,10 +1,10 @@
 package node_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -50,7 +50,7 @@ func TestHostThatNoMemberHasIsRefused(t *testing.T) {
 		{`host = "https://10.1.2.11:8200"`, twoLeaders, "invalid DNS name or IP address"},
 		{"host = \"10.1.2.11\"\nhere = true", twoLeaders, "host excludes here"},
 	} {
-		if _, err := parseWithHost(c.lines, c.join); !strings.Contains(fmt.Sprint(err), c.want) {
+		if _, err := parseWithHost(c.lines, c.join); !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: got %v, want %q", c.lines, err, c.want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -67,7 +68,7 @@ func TestOneMistakeGivesOneMessage(t *testing.T) {
 			case len(errs) == 0 && c.mayBeValid:
 			case len(errs) != 1 || errs[0].Hint == "" || errs[0].Line != i+1 && !c.mayBeValid:
 				t.Errorf("%s on line %d, %s: want one error there, with a hint, got:\n%v", name, i+1, changed[i], errs)
-			case strings.Contains(errs.Error(), "PLANTED"):
+			case strings.Contains(hints.Render(errs), "PLANTED"):
 				t.Errorf("%s on line %d is quoted: %v", name, i+1, errs)
 			}
 		}
@@ -102,7 +103,7 @@ func TestMessageNamesTheFix(t *testing.T) {
 		{"}\napi_addr     = \"https://vault-1.example.net:8200\"", "api_addr = \"https://a:1\"\n}", "it belongs at the top level"},
 	} {
 		errs := mistakesIn(t, strings.Replace(everyBlock(t), c.from, c.to, 1))
-		if len(errs) != 1 || !strings.Contains(errs.Error(), c.want) {
+		if len(errs) != 1 || !strings.Contains(hints.Render(errs), c.want) {
 			t.Errorf("%s: want one error with %q, got:\n%v", c.to, c.want, errs)
 		}
 	}

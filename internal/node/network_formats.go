@@ -32,7 +32,7 @@ func interfaceName(key, text string) (string, error) {
 func macAddress(key, text string) (string, error) {
 	mac, err := macaddress.Parse(text)
 	if err != nil {
-		return invalid(`for example "52:54:00:12:34:56"`, "%s: %q is not the MAC address of a port: %v", key, text, err)
+		return invalid(`for example "52:54:00:12:34:56"`, "%s: %q is not the MAC address of a port: %w", key, text, err)
 	}
 	return mac.String(), nil
 }

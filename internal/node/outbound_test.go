@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -83,7 +84,7 @@ func TestOutboundMistakesAreExplained(t *testing.T) {
 		"proxy {\nurl = \"http://p\"\ncredentials = \"me:opensesame\"\n}": "credentials",
 	} {
 		_, err := parseOutbound(block)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "opensesame") {
+		if err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), "opensesame") {
 			t.Errorf("%s: got %v, want %q", block, err, want)
 		}
 	}

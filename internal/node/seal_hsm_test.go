@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -72,7 +73,7 @@ func TestMistakesInTheSealsOfDataCentres(t *testing.T) {
 		{"openbao", kmipBlock, id, id + "\ntls12_ciphers = \"AES256-SHA\"", `unknown cipher suite "AES256-SHA"`},
 	} {
 		_, err := node.Parse("node.hcl", []byte(strings.Replace(hsmNode+c.block, c.old, c.new, 1)), hsmImage(c.server))
-		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "PLANTED") {
+		if err == nil || !strings.Contains(hints.Render(err), c.want) || strings.Contains(hints.Render(err), "PLANTED") {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -27,7 +28,7 @@ func TestSecondSealMustBeDisabled(t *testing.T) {
 	} {
 		config, err := node.Parse("node.hcl", []byte(top+c.src), node.Image{Server: "vault", ClusterPort: 8201})
 		if err != nil {
-			if c.mistake == "" || !strings.Contains(err.Error(), c.mistake) {
+			if c.mistake == "" || !strings.Contains(hints.Render(err), c.mistake) {
 				t.Errorf("%s: got %v, want %q", name, err, c.mistake)
 			}
 			continue

@@ -48,7 +48,7 @@ func (s *Server) check(file *hclfile.Block, c *Config, against settings.Image) {
 	items, err := config.Items(append(bytes.Repeat([]byte("\n"), at.Start().Start.Line-1), at.Text()...))
 	if err != nil {
 		line := at.Start().Start.Line
-		problem, _ := hints.Split(err.Error())
+		problem := hints.Line(err)
 		if l, ok := errors.AsType[*text.LineError](err); ok {
 			line, problem = l.Line, l.Problem
 		}
@@ -78,7 +78,7 @@ func checkServerReference(at *hclfile.Block, in *settings.Block, v *settings.Val
 	}
 	reference, err := format(v.Name, v.Text())
 	if err != nil {
-		problem, hint := hints.Split(err.Error())
+		problem, hint := hints.Line(err), hints.Of(err)
 		if v.Key == "tls_client_ca_file" && in.Text("tls_require_and_verify_client_cert") != "true" {
 			hint = "remove it; the server ignores it without tls_require_and_verify_client_cert"
 		}

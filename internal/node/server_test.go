@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
@@ -112,7 +113,7 @@ func TestServerBlockRefusesWithLineReasonAndRemedy(t *testing.T) {
 		_, err := node.Parse("node.hcl", withServer(content), imageWith("vault"))
 		errs, _ := errors.AsType[node.ConfigErrors](err)
 		if len(errs) != 1 || errs[0].Line != line || !strings.Contains(errs[0].Problem, want[0]) ||
-			!strings.Contains(errs[0].Hint, want[1]) || strings.Contains(err.Error(), "hunter2") {
+			!strings.Contains(errs[0].Hint, want[1]) || strings.Contains(hints.Render(err), "hunter2") {
 			t.Errorf("%s:\ngot %v\nwant line %d: %q", content, err, line, want)
 		}
 	}
@@ -132,7 +133,7 @@ func TestParametersOfTheBakeMoveTheBounds(t *testing.T) {
 		inListener(`x_forwarded_for_authorized_addrs = "10.0.0.0/8"`):  {[]string{settings.ProxyNetworks, "10.0.0.0/16"}, "proxy_networks"},
 	} {
 		_, err := node.Parse("node.hcl", withServer(content), imageWith("vault", c.parameters...))
-		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(hints.Render(err), c.refusal) {
 			t.Errorf("%s: got %v, want %q", content, err, c.refusal)
 		}
 	}
@@ -187,7 +188,7 @@ func TestOwnKeysAndTheServerBlockMustAgree(t *testing.T) {
 			t.Errorf("%s: %v, %v", c.same, err, aloneErr)
 		}
 		_, err = node.Parse("node.hcl", append(withServer(c.other), c.own...), imageWith("openbao"))
-		if err == nil || !strings.Contains(err.Error(), "contradicts") {
+		if err == nil || !strings.Contains(hints.Render(err), "contradicts") {
 			t.Errorf("%s: %v", c.other, err)
 		}
 	}

@@ -129,7 +129,7 @@ func (s SnapshotSink) CA() []byte { return []byte(s.Options[storeCAKey]) }
 func certificatesInPEM(key, text string) (string, error) {
 	cas, err := certificates.Parse([]byte(text))
 	if err != nil {
-		problem, hint := hints.Split(err.Error())
+		problem, hint := hints.Line(err), hints.Of(err)
 		return invalid(cmp.Or(hint, "write the certificates themselves, between the lines "+key+" = <<-EOT and EOT"), "%s: %s", key, problem)
 	}
 	return string(certificates.Encode(cas)), nil

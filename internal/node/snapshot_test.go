@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const snapshotHead = `cluster { name = "prod" }
@@ -102,9 +104,9 @@ func TestSnapshotErrors(t *testing.T) {
 		"unknown key \"retain\" of sink file":           ok + "sink \"file\" {\n retain = \"7\"\n}",
 	} {
 		_, err := Parse("node.hcl", []byte(snapshotHead+"snapshot {\n"+block+"\n}"), Image{Server: "vault", ClusterPort: 8201})
-		if err == nil || !strings.Contains(err.Error(), problem) || !strings.Contains(err.Error(), "node.hcl:") || !strings.Contains(err.Error(), "hint") {
+		if err == nil || !strings.Contains(hints.Render(err), problem) || !strings.Contains(err.Error(), "node.hcl:") || !strings.Contains(hints.Render(err), "hint") {
 			t.Errorf("%s: got %v", problem, err)
-		} else if strings.Contains(err.Error(), "AKIAGUESS") || strings.Contains(err.Error(), "QQQ") {
+		} else if strings.Contains(hints.Render(err), "AKIAGUESS") || strings.Contains(hints.Render(err), "QQQ") {
 			t.Errorf("%s: a secret is quoted: %v", problem, err)
 		}
 	}

@@ -16,10 +16,10 @@ import (
 func Components(version string) *sdk.Set {
 	set := sdk.NewSet()
 	set.SetVersion(sdkversion.NewRawVersion(version))
-	set.RegisterBuilder("image", &builder.Builder{Catalogue: hardening.Load, Version: version})
-	set.RegisterProvisioner("harden", &provisioner.Provisioner{Catalogue: hardening.Load})
-	set.RegisterDatasource("release", &datasource.Datasource{})
-	set.RegisterPostProcessor("launch-template", &launchtemplate.PostProcessor{})
-	set.RegisterPostProcessor("metal", &metal.PostProcessor{Catalogue: hardening.Load})
+	set.RegisterBuilder("image", shownBuilder{&builder.Builder{Catalogue: hardening.Load, Version: version}})
+	set.RegisterProvisioner("harden", shownProvisioner{&provisioner.Provisioner{Catalogue: hardening.Load}})
+	set.RegisterDatasource("release", shownDatasource{&datasource.Datasource{}})
+	set.RegisterPostProcessor("launch-template", shownPostProcessor{&launchtemplate.PostProcessor{}})
+	set.RegisterPostProcessor("metal", shownPostProcessor{&metal.PostProcessor{Catalogue: hardening.Load}})
 	return set
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -65,7 +66,7 @@ func TestBucketOfACloudIsDeletedOnlyWhenItsAuditLogIsCopied(t *testing.T) {
 	firstStep := d.purge()[0].Do
 
 	d.Provider = inCloud{withStore{sink: trustedSink(refusingStore(t, http.MethodGet, http.StatusForbidden, "AccessDenied"))}}
-	if err := firstStep(t.Context()); err == nil || !strings.Contains(err.Error(), "--delete-backups --no-backup") {
+	if err := firstStep(t.Context()); err == nil || !strings.Contains(hints.Render(err), "--delete-backups --no-backup") {
 		t.Errorf("got %v, want a refusal with its remedy", err)
 	}
 	d.Provider = inCloud{withStore{sink: trustedSink(bucketOf(t, n.Bucket))}}

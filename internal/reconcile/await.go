@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -188,7 +189,7 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 		v, err := u.unsealer.poll(ctx)
 		reasons := reasonsToWait(v)
 		if err != nil {
-			reasons = []string{"cannot look at the cluster: " + err.Error()}
+			reasons = []string{"cannot look at the cluster: " + hints.Render(err)}
 		}
 		if len(reasons) == 0 || ctx.Err() != nil {
 			return v, ctx.Err()

@@ -68,7 +68,7 @@ func (u *up) updateDerivedFiles(p *plan) error {
 		return err
 	}
 	if err := derived.CopyPrometheusKey(u.Run); err != nil {
-		u.Say("warning: " + err.Error()) // Monitoring must not hold up a repair.
+		u.Say("warning: " + hints.Render(err)) // Monitoring must not hold up a repair.
 	}
 	return facts.UpdateMonitoring(u.Run, p.privilege() == apply)
 }

@@ -58,7 +58,7 @@ func (d *destroyer) lastBackup() ([]clusterdir.Step, error) {
 		}
 		return nil, hints.With(problem, remedy+d.RepeatWith("--no-backup"))
 	}
-	d.warn("DATA MAY BE LOST: " + problem.Error() + ".")
+	d.warn("DATA MAY BE LOST: " + hints.Render(problem) + ".")
 	return nil, nil
 }
 
@@ -137,8 +137,7 @@ func (d *destroyer) unlessRisked(ctx context.Context, err error) error {
 	case err == nil || ctx.Err() != nil:
 		return err
 	case d.Options.NoBackup:
-		reason, _ := hints.Split(err.Error())
-		d.Say("warning: going on although a restore may be impossible: " + reason)
+		d.Say("warning: going on although a restore may be impossible: " + hints.Line(err))
 		return nil
 	}
 	return hints.With(err, "to destroy the cluster all the same, run "+d.RepeatWith("--no-backup"))

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -36,7 +37,7 @@ func TestWaitShowsTheCauseAndLeadsToTheReplacement(t *testing.T) {
 	u := &up{Run: &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir())}}
 	faults := v.Diagnose(u.Dir)
 	err := u.timeoutError(t.Context(), v, append(faults.Lines(), unexplained(v, faults, reasons)...))
-	if !regexp.MustCompile(`^.*\nOn b, .*no bucket.*\nc: .*no route\n.*--replace-machine c$`).MatchString(err.Error()) {
+	if !regexp.MustCompile(`^.*\nOn b, .*no bucket.*\nc: .*no route\n.*--replace-machine c$`).MatchString(hints.Render(err)) {
 		t.Error(err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
@@ -143,7 +144,7 @@ func (u *up) historyWith(ctx context.Context, now version) (revision.History, er
 // recordUnchanged completes the records of a directory that describes what runs.
 func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
 	if f.stale != nil {
-		u.Say("warning: " + f.stale.Error())
+		u.Say("warning: " + hints.Render(f.stale))
 	}
 	if u.DryRun || u.lease == nil {
 		return nil

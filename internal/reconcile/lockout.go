@@ -47,7 +47,7 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 	}
 	step, err := keys.Recover(u.Run, escrow)
 	if err != nil && v.Serves() { // A certificate on one node must not stop the admins whom the others admit.
-		u.SayOnce("warning: " + err.Error())
+		u.SayOnce("warning: " + hints.Render(err))
 		return v, nil
 	}
 	if err != nil {
@@ -163,7 +163,7 @@ func (u *up) runLockOut(ctx context.Context, sendsCAs bool) error {
 	if failure != nil {
 		u.lockOutFailure = hints.With(fmt.Errorf("the cluster may still trust earlier keys: %w", failure),
 			"commit the directory; when you have fixed the cause, run "+u.Dir.Command("up"))
-		u.Say("warning: " + u.lockOutFailure.Error())
+		u.Say("warning: " + hints.Render(u.lockOutFailure))
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (u *up) agentPolicySteps(ctx context.Context, v clusterdir.View) []clusterd
 	}
 	steps, err := lockout.UpdateAgentPolicy(ctx, u.Run, v)
 	if err != nil {
-		u.SayOnce("warning: cannot tell whether the agents' policy is current: " + err.Error())
+		u.SayOnce("warning: cannot tell whether the agents' policy is current: " + hints.Render(err))
 	}
 	return steps
 }
@@ -210,7 +210,7 @@ func (u *up) provisionerSteps(ctx context.Context, v clusterdir.View) []clusterd
 	}
 	steps, err := lockout.UpdateProvisioners(ctx, u.Run, v)
 	if err != nil {
-		u.SayOnce("warning: cannot tell which provisioners can log in: " + err.Error())
+		u.SayOnce("warning: cannot tell which provisioners can log in: " + hints.Render(err))
 	}
 	return steps
 }

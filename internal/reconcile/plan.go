@@ -51,7 +51,7 @@ func (p *plan) shown() commandline.Plan {
 
 // inOneLine returns an error with its hints for a warning.
 func inOneLine(err error) string {
-	reasons, remedies := hints.Split(err.Error())
+	reasons, remedies := hints.Line(err), hints.Of(err)
 	if remedies != "" {
 		reasons += " (" + remedies + ")"
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -257,7 +258,7 @@ func TestDirectoryThatIsEditedDuringTheQuestionIsNotApplied(t *testing.T) {
 
 func requireError(t *testing.T, err error, text string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), text) {
+	if err == nil || !strings.Contains(hints.Render(err), text) {
 		t.Fatalf("the error is %v, and should contain %q", err, text)
 	}
 }

@@ -79,7 +79,7 @@ func (u *up) reload(ctx context.Context) error {
 		return failure
 	}
 	if pending := u.checkUnsealed(v); pending != nil {
-		u.Say(failure.Error())
+		u.Say(hints.Render(failure))
 		return pending
 	}
 	return failure

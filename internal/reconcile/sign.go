@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
@@ -51,7 +52,7 @@ func (u *up) dueSignatures(ctx context.Context, v clusterdir.View) ([]string, er
 	_, plan, err := u.planSignatures(ctx, v)
 	if u.lease != nil {
 		for _, failure := range plan.Failures {
-			u.SayOnce("warning: " + failure.Error())
+			u.SayOnce("warning: " + hints.Render(failure))
 		}
 	}
 	if len(plan.Steps) == 0 {

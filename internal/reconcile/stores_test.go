@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -78,7 +79,7 @@ func approveWithStore(t *testing.T, situation, sink string, change func(*up)) st
 	}
 	change(u)
 	if err := u.approve(t.Context(), u.plan(f)); err != nil {
-		return "refused: " + err.Error()
+		return "refused: " + hints.Render(err)
 	}
 	return result
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -173,7 +174,7 @@ func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Nod
 		return
 	}
 	if err := b.keeper.Sync(ctx); err != nil && ctx.Err() == nil {
-		b.run.SayOnce("cannot store the encrypted shares yet: " + err.Error())
+		b.run.SayOnce("cannot store the encrypted shares yet: " + hints.Render(err))
 	}
 	kept, err := holder.Outstanding(ctx, clusterdir.Clients(keepers))
 	var saved []holder.PendingShare
@@ -186,7 +187,7 @@ func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Nod
 		}
 	}
 	if err != nil {
-		b.run.SayOnce("cannot fetch your share yet: " + err.Error())
+		b.run.SayOnce("cannot fetch your share yet: " + hints.Render(err))
 		return
 	}
 	for _, n := range keepers {

@@ -17,6 +17,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/httpclient"
 )
 
@@ -125,7 +126,7 @@ func TestRequest(t *testing.T) {
 	if got.Header["X-Vault-Token"] != nil || got.Header["X-Vault-Namespace"] != nil {
 		t.Errorf("neither token nor namespace were given: %v", got.Header)
 	}
-	if err := client.Write(t.Context(), "sys/step-down", []byte("hvs.\nsecret"), nil, nil); err == nil || strings.Contains(err.Error(), "secret") {
+	if err := client.Write(t.Context(), "sys/step-down", []byte("hvs.\nsecret"), nil, nil); err == nil || strings.Contains(hints.Render(err), "secret") {
 		t.Errorf("a token with a line break: %v", err)
 	}
 }
@@ -163,7 +164,7 @@ func TestErrors(t *testing.T) {
 			_, _ = io.WriteString(w, body)
 		})
 		err := client.Read(t.Context(), "a/b?c=d", nil, nil)
-		if err == nil || err.Error() != want.text || Reason(err) != want.reason || IsNotFound(err) != want.notFound || StatusCode(fmt.Errorf("wrapped: %w", err)) != http.StatusNotFound {
+		if err == nil || hints.Render(err) != want.text || Reason(err) != want.reason || IsNotFound(err) != want.notFound || StatusCode(fmt.Errorf("wrapped: %w", err)) != http.StatusNotFound {
 			t.Errorf("%.60q: %v; %s; not found %t", body, err, Reason(err), IsNotFound(err))
 		}
 	}
@@ -175,7 +176,7 @@ func TestErrors(t *testing.T) {
 		t.Errorf("no JSON: %v", err)
 	}
 	client = New(Options{Address: "https://127.0.0.1:1", Timeout: time.Minute})
-	if err := client.Read(t.Context(), "a/b", nil, nil); err == nil || strings.Count(err.Error(), "a/b") != 1 || !strings.HasPrefix(err.Error(), "a/b: ") {
+	if err := client.Read(t.Context(), "a/b", nil, nil); err == nil || strings.Count(hints.Render(err), "a/b") != 1 || !strings.HasPrefix(err.Error(), "a/b: ") {
 		t.Errorf("nobody listens: %v", err)
 	}
 }
@@ -316,7 +317,7 @@ func TestRefusedToken(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 			_, _ = io.WriteString(w, body)
 		})
-		if err := client.Read(t.Context(), "sys/audit", []byte("hvs.old"), nil); Reason(err) != want || err.Error() != "sys/audit: HTTP status 403: "+want {
+		if err := client.Read(t.Context(), "sys/audit", []byte("hvs.old"), nil); Reason(err) != want || hints.Render(err) != "sys/audit: HTTP status 403: "+want {
 			t.Errorf("%s: %v", body, err)
 		}
 	}

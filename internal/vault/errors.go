@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // ResponseError is a response with another status than success. A redirect is one too.
@@ -59,13 +61,13 @@ func StatusCode(err error) int {
 	return 0
 }
 
-// Reason is the server's own errors without path and status, or else err's text.
+// Reason is the server's own errors without path and status, or else err's text with its hints.
 func Reason(err error) string {
 	var e *ResponseError
 	if errors.As(err, &e) && e.Errors != "" {
 		return e.Errors
 	}
-	return err.Error()
+	return hints.Render(err)
 }
 
 // NotForwarded reports whether a standby could not forward a request to the active node: an election is under way, or has just ended. Until the standby is

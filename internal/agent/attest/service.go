@@ -9,6 +9,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Socket is the socket of hostcheck-attest.service, which serves the agent: the agent itself has no access to the TPM.
@@ -35,6 +37,7 @@ type response struct {
 	Document []byte   `json:"document,omitempty"`
 	Identity Identity `json:"identity,omitzero"`
 	Error    string   `json:"error,omitempty"`
+	Hint     string   `json:"hint,omitempty"`
 }
 
 // Service does the work of [Serve].
@@ -79,7 +82,7 @@ func exchange(ctx context.Context, socket string, limit time.Duration, q request
 		return response{}, fmt.Errorf("cannot reach the attestation service: %w", err)
 	}
 	if r.Error != "" {
-		return response{}, errors.New(r.Error)
+		return response{}, hints.With(errors.New(r.Error), r.Hint)
 	}
 	return r, nil
 }
@@ -110,7 +113,7 @@ func (s Service) serveOne(conn net.Conn) {
 	_ = conn.SetReadDeadline(time.Now().Add(timeout))
 	r, err := s.answer(conn)
 	if err != nil {
-		r = response{Error: err.Error()}
+		r = response{Error: err.Error(), Hint: hints.Of(err)}
 	}
 	_ = conn.SetWriteDeadline(time.Now().Add(timeout))
 	_ = json.NewEncoder(conn).Encode(r)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/attest/attesttest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func listen(t *testing.T) (*net.UnixListener, string) {
@@ -53,7 +54,7 @@ func TestServe(t *testing.T) {
 	if err != nil || !bytes.Equal(d.Nonce, nonce) || string(d.Report) != "{}" {
 		t.Errorf("answered %s, error %v", text, err)
 	}
-	if _, err := attest.Request(t.Context(), path, nonce, nil); err == nil || err.Error() != refuse.Error() {
+	if _, err := attest.Request(t.Context(), path, nonce, nil); err == nil || hints.Render(err) != refuse.Error() {
 		t.Errorf("the refusal came as %v", err)
 	}
 	// Garbage is answered, and the next question too.

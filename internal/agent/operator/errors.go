@@ -32,19 +32,22 @@ type Error struct {
 	Hint    string `json:"hint,omitempty"`
 }
 
-func (e *Error) Error() string { return hints.Text(e.Message, e.Hint) }
+func (e *Error) Error() string { return e.Message }
 
-// Errorf returns an [Error]. The hint may be empty.
+// ErrorHint is for package hints.
+func (e *Error) ErrorHint() string { return e.Hint }
+
+// Errorf returns an [Error]. The hint may be empty. It follows those of an error that the format quotes with %w.
 func Errorf(code Code, hint, format string, args ...any) error {
-	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Hint: hint}
+	err := hints.With(fmt.Errorf(format, args...), hint)
+	return &Error{Code: code, Message: err.Error(), Hint: hints.Of(err)}
 }
 
 // ErrorOf converts any error, with its hints. The code is that of the [Error] that it wraps, or else Failed.
 func ErrorOf(err error) *Error {
-	out := &Error{Code: Failed}
+	out := &Error{Code: Failed, Message: hints.Line(err), Hint: hints.Of(err)}
 	if inner, ok := errors.AsType[*Error](err); ok {
 		out.Code = inner.Code
 	}
-	out.Message, out.Hint = hints.Split(err.Error())
 	return out
 }

@@ -69,7 +69,7 @@ func ParseRequest(r io.Reader) (Request, error) {
 	case len(body) > MaxRequest:
 		return q, Errorf(TooLarge, "", "the request is larger than %d KiB", MaxRequest>>10)
 	case err != nil:
-		return q, Errorf(Malformed, "", "cannot read the request: %v", err)
+		return q, Errorf(Malformed, "", "cannot read the request: %w", err)
 	}
 	if err := Decode(body, &q); err != nil {
 		return Request{}, err
@@ -101,7 +101,7 @@ func Decode(data []byte, target any) error {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(target); err != nil {
-		return Errorf(Malformed, "", "the request is invalid: %.200s", err)
+		return Errorf(Malformed, "", "the request is invalid: %.200w", err)
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return Errorf(Malformed, "", "the request is invalid: it continues after its end")

@@ -35,7 +35,10 @@ type NodeStatus struct {
 	ConfigDigest string `json:"config_sha256,omitempty"` // of the node.hcl in effect
 	// ConfigureError is why the last attempt to apply node.hcl has failed.
 	ConfigureError string `json:"configure_error,omitempty"`
-	GateOpen       bool   `json:"gate_open"`
+	// ConfigureMessage and ConfigureHint are its two parts. A node of 0.5.0 sends neither.
+	ConfigureMessage string `json:"configure_message,omitempty"`
+	ConfigureHint    string `json:"configure_hint,omitempty"`
+	GateOpen         bool   `json:"gate_open"`
 	// Gate is the last verification before a start of the server, and Verdict is the agent's latest one.
 	Gate    *Verification `json:"gate,omitempty"`
 	Verdict *Verification `json:"verdict,omitempty"`

@@ -85,8 +85,7 @@ func (s Status) checkUploaded() error {
 	reasons := []string{"audit entries since " + s.OnlyHereSince.Format(time.RFC3339) + " exist only on this node"}
 	for _, store := range s.Stores {
 		if store.Error != "" {
-			reason, _ := hints.Split(store.Error)
-			reasons = append(reasons, store.Name+": "+reason)
+			reasons = append(reasons, store.Name+": "+store.Error)
 		}
 	}
 	return hints.With(errors.New(strings.Join(reasons, "; ")), "repair the store, or copy the entries with imagebuild snapshot fetch")

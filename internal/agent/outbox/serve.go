@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 )
@@ -24,6 +25,7 @@ type request struct {
 	Place   string  `json:"place,omitempty"` // the name of a store, or "fetched"
 	Through Numbers `json:"through,omitempty"`
 	Error   string  `json:"error,omitempty"` // of an upload
+	Hint    string  `json:"hint,omitempty"`
 }
 
 const maxRequest = 1 << 20
@@ -86,7 +88,7 @@ func handler(do operation[[]byte]) http.HandlerFunc {
 		case errors.Is(err, objectstore.ErrNotFound):
 			w.WriteHeader(http.StatusNotFound)
 		case err != nil:
-			http.Error(w, err.Error(), http.StatusInternalServerError)
+			http.Error(w, hints.Render(err), http.StatusInternalServerError)
 		default:
 			_, _ = w.Write(result) // The client notices a failure.
 		}
@@ -117,7 +119,7 @@ func (o *Outbox) copied(ctx context.Context, r request) (Status, error) {
 	if o.attempts == nil {
 		o.attempts = map[string]StoreStatus{}
 	}
-	o.attempts[r.Place] = StoreStatus{Error: r.Error, TriedAt: o.Now().UTC()}
+	o.attempts[r.Place] = StoreStatus{Error: r.Error, Hint: r.Hint, TriedAt: o.Now().UTC()}
 	if len(r.Through) > 0 {
 		o.state.noteCopies(r.Place, r.Through)
 		o.logOnce(o.save()) // On a full partition, the copies are known until the next start.

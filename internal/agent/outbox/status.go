@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 )
@@ -36,6 +37,7 @@ type StoreStatus struct {
 	Waiting      int       `json:"waiting,omitempty"` // pieces
 	WaitingSince time.Time `json:"waiting_since,omitzero"`
 	Error        string    `json:"error,omitempty"` // of the last attempt
+	Hint         string    `json:"hint,omitempty"`
 	TriedAt      time.Time `json:"tried_at,omitzero"`
 }
 
@@ -67,7 +69,7 @@ func earlier(a, b time.Time) time.Time {
 func (o *Outbox) status() Status {
 	s := Status{At: o.Now().UTC(), Sealing: o.state.Settings.IsOn(), Heads: o.state.heads(), Copied: Numbers{}, Losses: o.state.Losses}
 	if failure := errors.Join(o.sealFailure, o.missedFailure, o.roomFailure); failure != nil {
-		s.Error = failure.Error()
+		s.Error = hints.Render(failure)
 	}
 	if o.unsealedBytes > 0 {
 		s.UnsealedBytes = o.unsealedBytes

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 )
@@ -55,7 +56,7 @@ func (c Client) report(ctx context.Context, store string, through Numbers, failu
 	defer cancel()
 	result := request{Place: store, Through: through}
 	if failure != nil {
-		result.Error = failure.Error()
+		result.Error, result.Hint = hints.Line(failure), hints.Of(failure)
 	}
 	_, err := call[Status](ctx, c, "copied", result)
 	return err

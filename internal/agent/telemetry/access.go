@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Access decides who reads more than the health checks, which stay open because health checkers have no credentials.
@@ -168,7 +169,7 @@ func (a *Access) admit(w http.ResponseWriter, r *http.Request) bool {
 	rules := a.telemetryRules()
 	lacksCertificate := rules.clientCAs != nil && !isIssuedBy(rules.clientCAs, chain)
 	if lacksCertificate || !rules.namesCredentials() {
-		http.Error(w, fmt.Sprintf("client certificate required (see imagebuild help metrics-access): %v", notOperator), http.StatusForbidden)
+		http.Error(w, fmt.Sprintf("client certificate required (see imagebuild help metrics-access): %v", hints.Render(notOperator)), http.StatusForbidden)
 		return false
 	}
 	return len(rules.users) == 0 || a.admitUser(w, r, rules)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
@@ -116,7 +117,7 @@ func TestAccessMistakes(t *testing.T) {
 			t.Errorf("%q lacks %q", err, want)
 		}
 	}
-	if strings.Contains(err.Error(), "secret") {
+	if strings.Contains(hints.Render(err), "secret") {
 		t.Errorf("%q repeats a value that may be a password", err)
 	}
 	// A mistake does not open the door.

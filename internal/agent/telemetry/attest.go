@@ -8,6 +8,7 @@ import (
 	"net/url"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
@@ -18,7 +19,7 @@ func (e *Exporter) attestations(quote func(ctx context.Context, nonce attest.Hex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		nonce, err := nonceOf(r.URL.RawQuery)
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
+			http.Error(w, hints.Render(err), http.StatusBadRequest)
 			return
 		}
 		document := e.Report()
@@ -40,13 +41,13 @@ func (e *Exporter) attestations(quote func(ctx context.Context, nonce attest.Hex
 		}
 		var text bytes.Buffer
 		if err := report.WriteJSON(&text, e.withJoin(document)); err != nil {
-			http.Error(w, err.Error(), http.StatusInternalServerError)
+			http.Error(w, hints.Render(err), http.StatusInternalServerError)
 			return
 		}
 		attestation, err := quote(r.Context(), nonce, text.Bytes())
 		if err != nil {
 			log.Warn("cannot attest", "error", err)
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")

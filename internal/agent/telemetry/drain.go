@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
@@ -54,7 +55,7 @@ func drains(read func(ctx context.Context, id string) (quorum.DrainStatus, error
 		}
 		status, err := read(r.Context(), r.URL.Query().Get("id"))
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -61,7 +62,7 @@ func (e *Exporter) Handler(probes Probes, access *Access, log *slog.Logger) http
 	mux.Handle("GET "+quorum.DrainPath, access.guardOthers(drains(probes.Drain)))
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
 		if err := e.live(probes); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 			return
 		}
 		respond(w, http.StatusOK, "ok")
@@ -112,7 +113,7 @@ func (e *Exporter) serveHealth(w http.ResponseWriter, r *http.Request, probes Pr
 		return
 	}
 	if err := e.verified(probes); err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 		return
 	}
 	health, err := probes.Server(r.Context())
@@ -129,10 +130,10 @@ func (e *Exporter) serveHealth(w http.ResponseWriter, r *http.Request, probes Pr
 	case err == nil:
 		respond(w, query.code(state), state.name)
 	case state.servable:
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 	default:
 		// Nobody can log in to the node, so the reason for a refused join has to be readable here.
-		respond(w, query.code(state), state.name+"; "+err.Error())
+		respond(w, query.code(state), state.name+"; "+hints.Render(err))
 	}
 }
 
@@ -140,9 +141,9 @@ func (e *Exporter) serveHealth(w http.ResponseWriter, r *http.Request, probes Pr
 func (e *Exporter) withRefusal(down error) string {
 	j := e.Join()
 	if j == nil || j.State != JoinRefused {
-		return down.Error()
+		return hints.Render(down)
 	}
-	return fmt.Sprintf("%v; the node is not ready: %s: %s", down, j.State, j.Reason)
+	return fmt.Sprintf("%v; the node is not ready: %s: %s", hints.Render(down), j.State, j.Reason)
 }
 
 func (e *Exporter) verified(probes Probes) error {

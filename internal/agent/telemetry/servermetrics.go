@@ -5,6 +5,8 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // serverMetrics proxies the local server's own metrics. The agent requests them with its token, so that the server need not allow
@@ -24,7 +26,7 @@ func serverMetrics(fetch func(context.Context) (io.ReadCloser, error), failures 
 		}
 		page, err := fetch(r.Context())
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 			return
 		}
 		defer page.Close()

@@ -15,6 +15,7 @@ import (
 	"filippo.io/nistec"
 	"golang.org/x/crypto/chacha20poly1305"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -30,7 +31,7 @@ func TestAnUnusableKeyIsExplainedAndNeverQuoted(t *testing.T) {
 		plugin.EncodeRecipient("tpm", nil):           "cannot run age-plugin-tpm",
 		plugin.EncodeRecipient("yubikey", []byte{0}): "age-keygen prints",
 	} {
-		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), text) {
+		if _, err := Parse(text); err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), text) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}

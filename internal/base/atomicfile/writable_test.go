@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestCheckWritable(t *testing.T) {
@@ -32,7 +33,7 @@ func TestCheckWritable(t *testing.T) {
 		{filepath.Join(file, "below"), syscall.ENOTDIR, "hint: "},
 		{dir, syscall.EISDIR, "hint: "},
 	} {
-		if err := atomicfile.CheckWritable(tt.path); !errors.Is(err, tt.want) || !strings.Contains(err.Error(), tt.path) || !strings.Contains(err.Error(), tt.hint) || strings.Contains(err.Error(), ".partial-") {
+		if err := atomicfile.CheckWritable(tt.path); !errors.Is(err, tt.want) || !strings.Contains(hints.Render(err), tt.path) || !strings.Contains(hints.Render(err), tt.hint) || strings.Contains(hints.Render(err), ".partial-") {
 			t.Errorf("%s: %v", tt.path, err)
 		}
 	}
@@ -54,7 +55,7 @@ func TestCheckDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, path := range []string{file, filepath.Join(file, "a/b")} {
-		if err := atomicfile.CheckDirectory(path); !errors.Is(err, syscall.ENOTDIR) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "hint: ") {
+		if err := atomicfile.CheckDirectory(path); !errors.Is(err, syscall.ENOTDIR) || !strings.Contains(hints.Render(err), path) || !strings.Contains(hints.Render(err), "hint: ") {
 			t.Errorf("%s: %v", path, err)
 		}
 	}

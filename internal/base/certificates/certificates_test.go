@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
@@ -77,7 +78,7 @@ func TestParseRefuses(t *testing.T) {
 		"PKCS #7":                   {string(pem.EncodeToMemory(&pem.Block{Type: "PKCS7", Bytes: []byte("x")})), "openssl pkcs7 -print_certs"},
 		"OpenSSL's trusted format":  {string(pem.EncodeToMemory(&pem.Block{Type: "TRUSTED CERTIFICATE", Bytes: block.Bytes})), "openssl x509 -in FILE"},
 	} {
-		if certs, err := Parse([]byte(test.bundle)); err == nil || !strings.Contains(err.Error(), test.want) {
+		if certs, err := Parse([]byte(test.bundle)); err == nil || !strings.Contains(hints.Render(err), test.want) {
 			t.Errorf("%s: %d certificates, %v; want %q", name, len(certs), err, test.want)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
@@ -88,9 +89,9 @@ func TestFetcherGet(t *testing.T) {
 					t.Errorf("got %q, want %q", body, c.want)
 				}
 				switch {
-				case c.wantErr == "" && err != nil, c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)):
+				case c.wantErr == "" && err != nil, c.wantErr != "" && (err == nil || !strings.Contains(hints.Render(err), c.wantErr)):
 					t.Errorf("got error %v, want one with %q", err, c.wantErr)
-				case err != nil && (strings.Contains(err.Error(), "hush") || !strings.HasPrefix(err.Error(), "cannot fetch https://config.example/node?…: ")):
+				case err != nil && (strings.Contains(hints.Render(err), "hush") || !strings.HasPrefix(err.Error(), "cannot fetch https://config.example/node?…: ")):
 					t.Errorf("error %q contains the query, or not the URL", err)
 				}
 				if n := net.Dials(); n < c.attempts || c.most > 0 && n > c.most {
@@ -241,7 +242,7 @@ func TestFetchRefusesURLs(t *testing.T) {
 		"ftp://user:hush@config.example/hush": "the scheme is not https",
 	} {
 		_, err := Fetcher{}.Get(t.Context(), rawURL, x509.NewCertPool(), 100)
-		if err == nil || !strings.Contains(err.Error(), want) || rawURL[:4] != "ftp:" && strings.Contains(err.Error(), "hush") || strings.Contains(err.Error(), "user:") {
+		if err == nil || !strings.Contains(hints.Render(err), want) || rawURL[:4] != "ftp:" && strings.Contains(hints.Render(err), "hush") || strings.Contains(hints.Render(err), "user:") {
 			t.Errorf("%s: got error %v, want one with %q", rawURL, err, want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
@@ -78,7 +79,7 @@ func TestStream(t *testing.T) {
 					got = int(n)
 					return err
 				})
-				if got != c.want || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				if got != c.want || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(hints.Render(err), c.wantErr) {
 					t.Errorf("%d bytes, error %v, want %d and %q", got, err, c.want, c.wantErr)
 				}
 				if open != 0 || admitted != 1 {

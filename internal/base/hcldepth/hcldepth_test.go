@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -31,7 +32,7 @@ func TestWhatPassesCanBeEvaluated(t *testing.T) {
 }
 
 func TestHugeNumberIsRefused(t *testing.T) {
-	if _, err := Parse([]byte("a = 1e999999999"), "file"); fmt.Sprint(err) != "file:1: the number is out of range" {
+	if _, err := Parse([]byte("a = 1e999999999"), "file"); hints.Render(err) != "file:1: the number is out of range" {
 		t.Errorf("got %v", err)
 	}
 }

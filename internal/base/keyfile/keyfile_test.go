@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -69,7 +70,7 @@ func TestInheritedKeyIsNotPassedOn(t *testing.T) {
 		t.Error("a child inherits the key")
 	}
 	t.Setenv(Variable, string(key.Reveal()[:60]))
-	if err := Start(nil); err == nil || strings.Contains(err.Error(), "AGE-SECRET") {
+	if err := Start(nil); err == nil || strings.Contains(hints.Render(err), "AGE-SECRET") {
 		t.Errorf("half a key: %v", err)
 	}
 }

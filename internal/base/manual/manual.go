@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Main writes the pages of a program into the directory that is its one argument, of the day that SOURCE_DATE_EPOCH says, and ends.
@@ -22,7 +23,7 @@ func Main(root *cobra.Command) {
 		err = fmt.Errorf("usage: SOURCE_DATE_EPOCH=seconds go run -tags manual ./cmd/%s DIR", root.Name())
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
+		fmt.Fprintln(os.Stderr, hints.Render(err))
 		os.Exit(1)
 	}
 }

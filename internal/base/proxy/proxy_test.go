@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // tunnel lets a proxy answer, and returns the request that it got.
@@ -33,7 +35,7 @@ func TestTunnelLogsInAndExplainsARefusal(t *testing.T) {
 	}
 	for status, want := range map[string]string{"403": "proxy.no_proxy", "407": "proxy.credentials"} {
 		_, err := tunnel(t, "HTTP/1.0 "+status+" No\r\n\r\n")
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "opensesame") {
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(hints.Render(err), "opensesame") {
 			t.Errorf("status %s: %v", status, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -16,7 +17,7 @@ import (
 func requireSays(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
-		if text := fmt.Sprint(err); !strings.Contains(text, part) || strings.Contains(text, proxytest.Password) {
+		if text := hints.Render(err); !strings.Contains(text, part) || strings.Contains(text, proxytest.Password) {
 			t.Errorf("got %q, want %q and no password", text, part)
 		}
 	}

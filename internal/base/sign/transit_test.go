@@ -8,6 +8,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -91,7 +92,7 @@ func TestTransit(t *testing.T) {
 		"vault:transit/absent": "not found on",
 		"vault:elsewhere/key":  "permission denied",
 	} {
-		if _, err := sign.OpenKey(reference); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := sign.OpenKey(reference); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%s: %v, want %q", reference, err, says)
 		}
 	}
@@ -108,7 +109,7 @@ func TestCheckTransit(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"vault:", "vault:key", "vault:/key", "vault:transit/", "vault:transit//key", "vault://transit/key", "vault:transit/key?x", "transit/key"} {
-		if err := sign.CheckTransit(bad); err == nil || !strings.Contains(err.Error(), "write vault:MOUNT/KEY") {
+		if err := sign.CheckTransit(bad); err == nil || !strings.Contains(hints.Render(err), "write vault:MOUNT/KEY") {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}

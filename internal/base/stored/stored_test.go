@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 )
 
@@ -83,7 +84,7 @@ func TestNewerFileIsNeitherReadNorReplaced(t *testing.T) {
 	}
 	_, readErr := format.ReadFile(path)
 	for _, err := range []error{stored.IfDamaged(readErr, "delete it"), format.WriteFile(path, state{}, 0o600)} {
-		if !errors.Is(err, stored.ErrNewer) || !strings.Contains(err.Error(), path) || strings.Contains(err.Error(), "delete it") {
+		if !errors.Is(err, stored.ErrNewer) || !strings.Contains(err.Error(), path) || strings.Contains(hints.Render(err), "delete it") {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -105,7 +106,7 @@ func TestImplicitVersionIsNotWritten(t *testing.T) {
 
 func TestErrorsDoNotQuoteASecret(t *testing.T) {
 	secret := stored.Format[state]{Schema: format.Schema, Secret: true}
-	if _, err := secret.Decode([]byte(`{"count":4711.5}`)); err == nil || strings.Contains(err.Error(), "4711") {
+	if _, err := secret.Decode([]byte(`{"count":4711.5}`)); err == nil || strings.Contains(hints.Render(err), "4711") {
 		t.Errorf("got %v", err)
 	}
 }

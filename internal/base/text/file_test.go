@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"testing/iotest"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestALimitIsExact(t *testing.T) {
@@ -37,7 +39,7 @@ func TestALimitIsExact(t *testing.T) {
 }
 
 func TestAnInputThatIsEndlessOrCutIsAnError(t *testing.T) {
-	if _, err := ReadAll(rand.Reader, 100); err == nil || err.Error() != "larger than 100 bytes" {
+	if _, err := ReadAll(rand.Reader, 100); err == nil || hints.Render(err) != "larger than 100 bytes" {
 		t.Errorf("endless: %v", err)
 	}
 	if _, err := ReadAll(iotest.ErrReader(io.ErrUnexpectedEOF), 100); !errors.Is(err, io.ErrUnexpectedEOF) {

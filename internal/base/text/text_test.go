@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func utf16Of(s string, order binary.AppendByteOrder) string {
@@ -47,7 +49,7 @@ func TestUTF8Refuses(t *testing.T) {
 		"\xff\xfe\x00\xd8":                "the text is UTF-16 and damaged\n  hint: save the file as UTF-8",
 		"\xff\xfe\x00\x00a\x00\x00\x00":   "line 1: NUL byte: this is not a text file\n  hint: save the file as UTF-8",
 	} {
-		if got, err := UTF8([]byte(saved)); err == nil || err.Error() != want {
+		if got, err := UTF8([]byte(saved)); err == nil || hints.Render(err) != want {
 			t.Errorf("%q: %q, %v; want %s", saved, got, err, want)
 		}
 	}
@@ -64,7 +66,7 @@ func TestReadFile(t *testing.T) {
 	if err := os.Truncate(path, MaxFile+1); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadFile(path); err == nil || err.Error() != path+": larger than 32 MiB" {
+	if _, err := ReadFile(path); err == nil || hints.Render(err) != path+": larger than 32 MiB" {
 		t.Errorf("%v", err)
 	}
 }
@@ -89,7 +91,7 @@ func TestLine(t *testing.T) {
 		"UTF-16 without a mark": utf16Of("secret", binary.LittleEndian),
 		"damaged UTF-16":        "\xff\xfe" + utf16Of("secret", binary.LittleEndian) + "\x00\xd8",
 	} {
-		if got, err := Line([]byte(saved)); err == nil || strings.Contains(err.Error(), "secret") {
+		if got, err := Line([]byte(saved)); err == nil || strings.Contains(hints.Render(err), "secret") {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -210,20 +211,20 @@ func (t controlText) entry(file string, line int, family string) (entry, error) 
 	}
 	stage, err := control.ParseStage(t.Stage)
 	if err != nil {
-		complain("%v", err)
+		complain("%w", err)
 	}
 	e.stage = stage
 	if e.when, err = conditions(t.When); err != nil {
-		complain("when %v", err)
+		complain("when %w", err)
 	}
 	for i := range t.Resources {
 		r, err := readResource(&t.Resources[i])
 		if err != nil {
-			complain("%v", err)
+			complain("%w", err)
 		}
 		r.needs = cmp.Or(r.needs, t.Needs)
 		if err := checkNeeds(t.ID, r.needs); err != nil {
-			complain("%v", err)
+			complain("%w", err)
 		}
 		e.resources = append(e.resources, r)
 	}
@@ -310,7 +311,7 @@ func (c *Catalogue) validate(from int) []error {
 		}
 		for _, name := range slices.Sorted(maps.Keys(p.When)) {
 			for _, err := range c.impossibleValues(name, p.When[name]) {
-				c.notices = append(c.notices, fmt.Sprintf("%s: parameter %s: when: %v", c.declared["parameter "+p.Name], p.Name, err))
+				c.notices = append(c.notices, fmt.Sprintf("%s: parameter %s: when: %v", c.declared["parameter "+p.Name], p.Name, hints.Render(err)))
 			}
 		}
 	}
@@ -330,7 +331,7 @@ func (c *Catalogue) validate(from int) []error {
 					continue
 				}
 				for _, err := range c.impossibleValues(name, when[name]) {
-					c.notices = append(c.notices, fmt.Sprintf("%s: %v, so that this value selects nothing", at, err))
+					c.notices = append(c.notices, fmt.Sprintf("%s: %v, so that this value selects nothing", at, hints.Render(err)))
 				}
 			}
 		}

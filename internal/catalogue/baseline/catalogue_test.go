@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -164,7 +165,7 @@ func TestImpossiblePairsAreRefused(t *testing.T) {
 		{"floating", "debian/trixie"}: `layout "floating" is not one of immutable, installed`,
 	} {
 		_, err := c.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: pair[0], Distribution: pair[1]})
-		if err == nil || !strings.Contains(err.Error(), says) {
+		if err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%q: got %v, want %q", pair, err, says)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -189,7 +190,7 @@ func TestMemoryLockIsRefusedForOpenBao(t *testing.T) {
 	p.Parameters = map[string]string{"memory_lock": "on"}
 	_, err := c.Compile(p)
 	for _, want := range []string{`parameter memory_lock: "on"`, "openbao/vm", "OpenBao does not support memory locking", `hint: remove it or set it to "off"`} {
-		if err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -262,7 +263,7 @@ func TestNetworkParametersReachTheFirewall(t *testing.T) {
 		t.Errorf("the metadata service may be asked where there is none:\n%s", outbound)
 	}
 	p.Parameters = map[string]string{"metadata_egress": "10.0.0.1"}
-	if _, err := checktest.Catalogue(t).Compile(p); err == nil || !strings.Contains(err.Error(), "parameter metadata_egress") {
+	if _, err := checktest.Catalogue(t).Compile(p); err == nil || !strings.Contains(hints.Render(err), "parameter metadata_egress") {
 		t.Errorf("egress to anywhere is baked as metadata: %v", err)
 	}
 }

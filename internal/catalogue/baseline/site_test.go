@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -149,13 +150,13 @@ func TestMistakesOfSiteControlsNameFileAndLine(t *testing.T) {
 				t.Fatal("the case changes nothing")
 			}
 			_, err := site(t, baseline.File{Name: "controls/site.yaml", Content: []byte(text)})
-			if err == nil || !strings.Contains(err.Error(), c.place) || !strings.Contains(err.Error(), c.says) {
+			if err == nil || !strings.Contains(hints.Render(err), c.place) || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("got %v, want it to name %q and say %q", err, c.place, c.says)
 			}
 		})
 	}
 	second := baseline.File{Name: "b.yaml", Content: []byte(strings.ReplaceAll(goodSite, "acme-", "other-"))}
-	if _, err := site(t, baseline.File{Name: "a.yaml", Content: []byte(goodSite)}, second); err == nil || !strings.Contains(err.Error(), `b.yaml:1: family "acme" already exists at a.yaml:1`) {
+	if _, err := site(t, baseline.File{Name: "a.yaml", Content: []byte(goodSite)}, second); err == nil || !strings.Contains(hints.Render(err), `b.yaml:1: family "acme" already exists at a.yaml:1`) {
 		t.Errorf("two files of one family: %v", err)
 	}
 }
@@ -213,7 +214,7 @@ func TestVariablesOfScripts(t *testing.T) {
 		}
 	}
 	_, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(strings.Replace(goodSite, "${acme_banner}", "${colour}", 1))})
-	if err == nil || !strings.Contains(err.Error(), "site.yaml:13: unknown variable ${colour}\n  hint: for the text itself write $${colour}") {
+	if err == nil || !strings.Contains(hints.Render(err), "site.yaml:13: unknown variable ${colour}\n  hint: for the text itself write $${colour}") {
 		t.Errorf("%v", err)
 	}
 }

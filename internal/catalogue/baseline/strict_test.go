@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // YAML has rules that people do not have in mind when they write a value. Each is read as meant, or is an error with its line.
@@ -60,7 +62,7 @@ func TestYAMLIsReadAsMeant(t *testing.T) {
 		"text: " + strings.Repeat("a", 2<<20):  "site.yaml: larger than 2 MiB",
 		strings.Repeat("[", 20000):             "exceeded max depth",
 	} {
-		if got, err := read(content); err == nil || !strings.HasPrefix(err.Error(), want) && !strings.Contains(err.Error(), "max depth") {
+		if got, err := read(content); err == nil || !strings.HasPrefix(hints.Render(err), want) && !strings.Contains(err.Error(), "max depth") {
 			t.Errorf("%.60q: %+v, %v\nwant %s", content, got, err, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -154,7 +155,7 @@ func FuzzParseWaivers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		w, err := baseline.ParseWaivers("waivers.yaml", raw)
 		if err != nil {
-			if !strings.HasPrefix(err.Error(), "waivers.yaml") {
+			if !strings.HasPrefix(hints.Render(err), "waivers.yaml") {
 				t.Errorf("the error does not name the file: %v", err)
 			}
 			return

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -41,7 +42,7 @@ func complain(r *check.Report) string {
 			if o.Outcome != control.Pass && o.Outcome != control.Pending && (o.Outcome != control.NotApplicable || o.Got == "") {
 				b.WriteString(c.Control.ID + " " + o.Resource.String() + " " + o.Outcome.String() + ": " + o.Source + ": want " + o.Want + ", got " + o.Got)
 				if o.Err != nil {
-					b.WriteString(": " + o.Err.Error())
+					b.WriteString(": " + hints.Render(o.Err))
 				}
 				b.WriteString("\n")
 			}

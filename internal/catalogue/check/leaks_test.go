@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -50,7 +51,7 @@ func TestSecretsLeftOnTheDiskFailTheBuild(t *testing.T) {
 					if c.Control.ID == planted.control && o.Outcome == control.Fail {
 						got += o.Got + "\n"
 					}
-					if said := fmt.Sprint(o.Got, o.Want, o.Source, o.Err); strings.Contains(said, "hunter22") || strings.Contains(said, token) || strings.Contains(said, "b3BlbnNza") {
+					if said := fmt.Sprint(o.Got, o.Want, o.Source, hints.Render(o.Err)); strings.Contains(said, "hunter22") || strings.Contains(said, token) || strings.Contains(said, "b3BlbnNza") {
 						t.Errorf("%s with %s: the report tells the secret: %s", layout, planted.path, said)
 					}
 				}

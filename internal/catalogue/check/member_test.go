@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -104,7 +105,7 @@ func TestMemberFactsNeedAToken(t *testing.T) {
 			n++
 			said := got.Observations[0].Got
 			if got.Observations[0].Err != nil {
-				said = got.Observations[0].Err.Error()
+				said = hints.Render(got.Observations[0].Err)
 			}
 			if got.Outcome != c.want || !strings.Contains(said, c.says) {
 				t.Errorf("%v: %s is %s and says %q", c.err, got.Control.ID, got.Outcome, said)

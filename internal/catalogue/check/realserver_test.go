@@ -16,6 +16,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -275,7 +276,7 @@ func TestRealServerAsAMember(t *testing.T) {
 		t.Errorf("the agent may not read who is a member: %v", err)
 	}
 	for _, path := range []string{"sys/policies/acl/admin", "secret/data/x", "sys/storage/raft/snapshot"} {
-		if _, err := s.client.Logical().Read(path); err == nil || !strings.Contains(err.Error(), fmt.Sprint(http.StatusForbidden)) {
+		if _, err := s.client.Logical().Read(path); err == nil || !strings.Contains(hints.Render(err), fmt.Sprint(http.StatusForbidden)) {
 			t.Errorf("the agent may read %s: %v", path, err)
 		}
 	}

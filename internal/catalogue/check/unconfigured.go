@@ -1,15 +1,40 @@
 package check
 
 import (
+	"encoding/json"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
 
-// ConfigureErrorPath contains the error of the last run of hostcheck configure. It does not exist after a run that has succeeded.
+// ConfigureErrorPath contains the [ConfigureFailure] of the last run of hostcheck configure. It does not exist after a run that has succeeded.
 const ConfigureErrorPath = "/run/hostcheck/configure-error"
+
+// ConfigureFailure is an error of hostcheck configure.
+type ConfigureFailure struct {
+	Text    string `json:"text"` // each message with its hint
+	Message string `json:"message"`
+	Hint    string `json:"hint,omitempty"`
+}
+
+// EncodeConfigureFailure returns the content of [ConfigureErrorPath].
+func EncodeConfigureFailure(err error) []byte {
+	record, _ := json.Marshal(ConfigureFailure{hints.Render(err), hints.Line(err), hints.Of(err)}) // Strings cannot fail.
+	return record
+}
+
+// DecodeConfigureFailure reads the content of [ConfigureErrorPath]. In a capture of 0.5.0 that is plain text.
+func DecodeConfigureFailure(record []byte) ConfigureFailure {
+	var f ConfigureFailure
+	if json.Unmarshal(record, &f) != nil {
+		text := strings.TrimSpace(string(record))
+		return ConfigureFailure{Text: text, Message: text}
+	}
+	return f
+}
 
 // notConfigured stands between an observation and the error of hostcheck configure.
 const notConfigured = ", because hostcheck configure has failed: "
@@ -30,8 +55,8 @@ func explainAbsent(res control.Resource, obs []control.Observation, h host.Host)
 		if o.Outcome != control.Fail || o.Got != "absent" {
 			continue
 		}
-		if reason, err := h.ReadFile(ConfigureErrorPath); err == nil {
-			obs[i].Got += notConfigured + strings.Join(strings.Fields(string(reason)), " ")
+		if record, err := h.ReadFile(ConfigureErrorPath); err == nil {
+			obs[i].Got += notConfigured + strings.Join(strings.Fields(DecodeConfigureFailure(record).Text), " ")
 		}
 	}
 	return obs

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -235,10 +236,10 @@ func TestAPIThatCannotBeAsked(t *testing.T) {
 				v.answers[c.path] = c.answer
 			}
 			tokens, err := member(t, v, c.token, nil)().Tokens(t.Context())
-			if err == nil || c.want != nil && !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
+			if err == nil || c.want != nil && !errors.Is(err, c.want) || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("%+v, %v", tokens, err)
 			}
-			if err != nil && strings.Contains(err.Error(), c.token) && c.token != " " {
+			if err != nil && strings.Contains(hints.Render(err), c.token) && c.token != " " {
 				t.Errorf("the error shows the token: %v", err)
 			}
 		})

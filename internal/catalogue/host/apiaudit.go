@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -18,7 +19,7 @@ func (a *API) auditDevicesInUse(ctx context.Context) ([]AuditDevice, error) {
 	for i, d := range devices {
 		devices[i].Unused = slices.Contains(unused, d.Path)
 		if err != nil {
-			devices[i].UseError = err.Error()
+			devices[i].UseError = hints.Render(err)
 		}
 	}
 	return devices, nil

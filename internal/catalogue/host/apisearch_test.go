@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
@@ -152,7 +153,7 @@ func TestLongSearchReportsAFailedLookupAndContinuesAfterIt(t *testing.T) {
 	b.expectSearching()
 	eventually.True(t, "a check reports the failure", time.Minute, func() bool {
 		_, err := b.check()
-		return err != nil && strings.Contains(err.Error(), "storage is broken")
+		return err != nil && strings.Contains(hints.Render(err), "storage is broken")
 	})
 
 	b.tokens(50)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -276,7 +277,7 @@ func TestNoSystemd(t *testing.T) {
 	live, err := host.Live(host.LiveOptions{Root: t.TempDir()})
 	must.NoError(t, err)
 	defer live.Close()
-	if _, err := live.Unit(t.Context(), "a.service"); err == nil || !strings.Contains(err.Error(), "systemd does not run here") || strings.Contains(err.Error(), "uid 0") {
+	if _, err := live.Unit(t.Context(), "a.service"); err == nil || !strings.Contains(err.Error(), "systemd does not run here") || strings.Contains(hints.Render(err), "uid 0") {
 		t.Errorf("got %v", err)
 	}
 }

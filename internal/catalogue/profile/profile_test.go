@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/profile"
 )
 
@@ -46,7 +47,7 @@ func TestCompile(t *testing.T) {
 		`profile: "vault/toaster" is not a server (vault, openbao) and a platform (cloud, vm, metal, container)`, `distribution: "debian/woody" is not one of debian/trixie`,
 		"node_config_ca: " + bad.NodeConfigCA + " is empty", `parameters: unknown parameter "colour"`,
 	} {
-		if got := all[i].Error(); !strings.HasPrefix(got, want) {
+		if got := hints.Render(all[i]); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
@@ -183,7 +184,7 @@ func New(r *check.Report, version string) *Document {
 		for _, o := range c.Observations {
 			jo := Observation{Resource: o.Resource.String(), Layer: o.Layer, Outcome: o.Outcome, Want: o.Want, Got: o.Got, Source: o.Source, Fix: o.Fix, Moot: o.Moot}
 			if o.Err != nil {
-				jo.Error = o.Err.Error()
+				jo.Error = hints.Render(o.Err)
 			}
 			j.Observations = append(j.Observations, jo)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/common/model"
 	"golang.org/x/net/html"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
@@ -122,7 +123,7 @@ func unsafe(f report.Format, content []byte) string {
 	case report.Prometheus:
 		parser := expfmt.NewTextParser(model.LegacyValidation) // as node_exporter
 		if _, err := parser.TextToMetricFamilies(bytes.NewReader(content)); err != nil {
-			return err.Error()
+			return hints.Render(err)
 		}
 	}
 	if bytes.ContainsFunc(content, func(r rune) bool {
@@ -236,10 +237,10 @@ func FuzzReadJSON(f *testing.F) {
 		for _, format := range everyFormat {
 			var b bytes.Buffer
 			if err := report.Write(&b, d, format, report.Options{Verbose: true}); err != nil {
-				if format == report.OSCAL && strings.Contains(err.Error(), "which OSCAL cannot state") {
+				if format == report.OSCAL && strings.Contains(hints.Render(err), "which OSCAL cannot state") {
 					continue
 				}
-				if format == report.Prometheus && strings.Contains(err.Error(), "was collected before") { // a control that occurs twice
+				if format == report.Prometheus && strings.Contains(hints.Render(err), "was collected before") { // a control that occurs twice
 					continue
 				}
 				t.Fatalf("%s: %v", format, err)

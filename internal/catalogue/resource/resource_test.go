@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -25,7 +26,7 @@ func evaluate(t *testing.T, r control.Resource, h host.Host, stage control.Stage
 	for _, o := range obs {
 		fmt.Fprintf(&b, "%s: %s: want %s, got %s", o.Outcome, o.Source, o.Want, o.Got)
 		if o.Err != nil {
-			b.WriteString(": " + o.Err.Error())
+			b.WriteString(": " + hints.Render(o.Err))
 		}
 		b.WriteString("\n")
 		if o.Resource != r.Key() {

@@ -243,7 +243,7 @@ func reportConfig(o *observe, c *serverconfig.Config) bool {
 	}
 	for _, f := range c.Files {
 		if f.Err != nil {
-			message, fix := hints.Split(f.Err.Error())
+			message, fix := hints.Line(f.Err), hints.Of(f.Err)
 			o.unknown(f.Path, "valid HCL or JSON", errors.New(strings.TrimSuffix(message+": "+fix, ": ")))
 		}
 	}

@@ -99,8 +99,7 @@ func refusal(s Setting) error {
 }
 
 func (i Image) problem(s Setting, name string, err error) *Problem {
-	p := &Problem{Name: name, Topic: s.Topic}
-	p.Text, p.Hint = hints.Split(name + " " + err.Error())
+	p := &Problem{Name: name, Topic: s.Topic, Text: name + " " + hints.Line(err), Hint: hints.Of(err)}
 	if errors.Is(err, errInvalid) {
 		p.Hint = "write " + cmp.Or(s.Type.Values, anyText.Values)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
@@ -199,7 +200,7 @@ func text(all []control.Observation) string {
 	for _, o := range all {
 		b.WriteString(o.Outcome.String() + " " + o.Source + ": got " + o.Got + ", want " + o.Want)
 		if o.Err != nil {
-			b.WriteString(": " + o.Err.Error())
+			b.WriteString(": " + hints.Render(o.Err))
 		}
 		b.WriteString("\n" + o.Fix + "\n")
 	}

@@ -59,7 +59,7 @@ func Unanswered(err error) error {
 		return err
 	}
 	err = request.Err
-	if _, hint := hints.Split(err.Error()); hint != "" {
+	if hints.Of(err) != "" {
 		return err
 	}
 	if errors.As(err, new(*tls.CertificateVerificationError)) {

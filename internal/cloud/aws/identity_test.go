@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 )
 
@@ -38,7 +39,7 @@ func TestCredentialsAreRenewedEarly(t *testing.T) {
 func TestCredentialsWithoutRole(t *testing.T) {
 	metadata := cloudtest.NewScript(t, Name, map[string][]cloudtest.Response{roles: {{Status: 404}}})
 	_, err := credentials(metadata).Retrieve(t.Context())
-	if err == nil || !strings.Contains(err.Error(), "hint: attach an instance profile") || metadata.Requests != 1 {
+	if err == nil || !strings.Contains(hints.Render(err), "hint: attach an instance profile") || metadata.Requests != 1 {
 		t.Errorf("%v after %d requests", err, metadata.Requests)
 	}
 }

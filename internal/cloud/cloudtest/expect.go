@@ -7,6 +7,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 )
 
@@ -24,11 +25,11 @@ func Polls(t testing.TB, c lifecycle.Cloud, want lifecycle.Action, part string) 
 func Fails(t testing.TB, err error, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
-		if err == nil || !strings.Contains(err.Error(), part) {
+		if err == nil || !strings.Contains(hints.Render(err), part) {
 			t.Errorf("got %v, want %q", err, part)
 		}
 	}
-	if err != nil && (strings.Contains(err.Error(), AWSSecret) || strings.Contains(err.Error(), "PLANTED")) {
+	if err != nil && (strings.Contains(hints.Render(err), AWSSecret) || strings.Contains(hints.Render(err), "PLANTED")) {
 		t.Errorf("a secret in %v", err)
 	}
 }
@@ -41,7 +42,7 @@ func (d Describer) Expect(t testing.TB, err error, want string) {
 	t.Helper()
 	got := ""
 	if described := d(err, "grant it", "create it"); described != nil {
-		got = described.Error()
+		got = hints.Render(described)
 	}
 	if got != want {
 		t.Errorf("%v\n got %q\nwant %q", err, got, want)
@@ -61,7 +62,7 @@ func (d Describer) Fuzz(f *testing.F, response func(body string) error) {
 	f.Add(`{"error":{"code":"403","message":"no\u001b[2J\n","errors":[{"reason":"forbidden"}]}}`)
 	f.Add(`{"error":{"code":403,"message":"no","errors":[{"reason":"forbidden"}]}}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		text := d(response(body), "", "").Error()
+		text := hints.Render(d(response(body), "", ""))
 		if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) || len([]rune(text)) > 450 {
 			t.Errorf("%q", text)
 		}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // What go-discover's own parser (v1.1.1-0.20250922102917-55e5010ad859, config.go) makes of these strings; it cannot be
@@ -113,7 +115,7 @@ func TestAutoJoinQuotesNoSecret(t *testing.T) {
 		if secretKey(text) == "" {
 			t.Errorf("%s: no secret", text)
 		}
-		if _, err := parse(text); err == nil || strings.Contains(err.Error(), "PLANTED") {
+		if _, err := parse(text); err == nil || strings.Contains(hints.Render(err), "PLANTED") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

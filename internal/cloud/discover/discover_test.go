@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 )
@@ -38,11 +39,11 @@ func finds(t *testing.T, n *cloudtest.Network, on string, config string, want []
 		t.Errorf("got error %v, want one with %q", err, wantErr)
 	}
 	for _, part := range wantErr {
-		if err != nil && !strings.Contains(err.Error(), part) {
+		if err != nil && !strings.Contains(hints.Render(err), part) {
 			t.Errorf("got error %v, want one with %q", err, part)
 		}
 	}
-	if err != nil && (strings.Contains(err.Error(), "PLANTED") || strings.Contains(err.Error(), cloudtest.AWSSecret)) {
+	if err != nil && (strings.Contains(hints.Render(err), "PLANTED") || strings.Contains(hints.Render(err), cloudtest.AWSSecret)) {
 		t.Errorf("a secret in %v", err)
 	}
 }

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/oauth2"
 	"google.golang.org/api/googleapi"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestClient(t *testing.T) {
@@ -63,7 +65,7 @@ func TestClientRepeatsA403OnlyIfItIsThrottled(t *testing.T) {
 			defer server.Close()
 			tokens := oauth2.StaticTokenSource(&oauth2.Token{AccessToken: "token"})
 			err := NewClient(server.Client(), tokens, 1).Do(t.Context(), http.MethodGet, server.URL, nil, nil)
-			text := describe(err, "grant it", "").Error()
+			text := hints.Render(describe(err, "grant it", ""))
 			if requests != want || !strings.Contains(text, ": no\n") || strings.Contains(text, "grant it") != (want == 1) {
 				t.Errorf("%d requests, want %d: %s", requests, want, text)
 			}

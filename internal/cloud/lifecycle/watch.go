@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
@@ -116,7 +118,7 @@ func Watch(ctx context.Context, o Options) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			w.report(Blind, err.Error())
+			w.report(Blind, describe(err))
 		case n.Action == Terminate:
 			if w.leave(ctx, n) {
 				return
@@ -174,7 +176,7 @@ func (w *watch) remove(ctx context.Context, n Notice) bool {
 		case removed := <-done:
 			return removed && ctx.Err() == nil
 		case reason := <-waiting:
-			w.report(Leaving, n.Reason+"; waiting: "+reason.Error())
+			w.report(Leaving, n.Reason+"; waiting: "+describe(reason))
 		case <-poll.C:
 			if w.isWithdrawn(ctx) {
 				stop()
@@ -218,7 +220,7 @@ func (w *watch) release(ctx context.Context, n Notice) bool {
 		case errors.Is(err, ErrNotWaiting) && time.Since(began) < longestDrain:
 			w.report(Retired, n.Reason+"; the group is not waiting for it yet")
 		default:
-			w.report(Retired, "cannot release the instance: "+err.Error())
+			w.report(Retired, "cannot release the instance: "+describe(err))
 		}
 	}
 	return false
@@ -246,6 +248,9 @@ func (w *watch) retire(ctx context.Context, waiting chan error, delayUseless *at
 }
 
 // report skips repetitions.
+// describe returns an error with its hints on one line.
+func describe(err error) string { return strings.TrimSuffix(hints.Line(err)+"; "+hints.Of(err), "; ") }
+
 func (w *watch) report(state State, reason string) {
 	s := Status{state, reason}
 	if s == w.status {

@@ -1,10 +1,10 @@
 package s3url
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 )
 
@@ -96,7 +96,7 @@ func TestRefusalSaysWhy(t *testing.T) {
 		"https://a.s3-accesspoint.eu-west-1.amazonaws.com": "S3 API",
 	} {
 		_, err := Parse(value)
-		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "PLANTED") {
+		if got := hints.Render(err); !strings.Contains(got, want) || strings.Contains(got, "PLANTED") {
 			t.Errorf("%s: got %q, want %q", value, got, want)
 		}
 	}

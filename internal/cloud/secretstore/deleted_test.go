@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 )
@@ -13,7 +14,7 @@ type object = map[string]any
 
 func expectError(t *testing.T, what string, err error, want string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
+	if err == nil || !strings.Contains(hints.Render(err), want) {
 		t.Errorf("%s: %v, want an error with %q", what, err, want)
 	}
 }

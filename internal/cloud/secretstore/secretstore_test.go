@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 )
@@ -93,7 +94,7 @@ func TestRead(t *testing.T) {
 		switch {
 		case want == "" && (err != nil || string(got) != "key"):
 			t.Errorf("%s: %q, %v", text, got, err)
-		case want != "" && (err == nil || !strings.Contains(err.Error(), want)):
+		case want != "" && (err == nil || !strings.Contains(hints.Render(err), want)):
 			t.Errorf("%s: %v, want an error with %q", text, err, want)
 		}
 	}

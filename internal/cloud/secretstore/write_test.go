@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
@@ -99,7 +100,7 @@ func (s *store) behaves(sink cloud.Secret) {
 	s.denied = true
 	_, err := sink.Read(ctx)
 	for what, err := range map[string]error{"read": err, "write": sink.Write(ctx, []byte("x"), cloud.Content{})} {
-		if err == nil || !strings.Contains(err.Error(), "hint: grant the identity of this instance") {
+		if err == nil || !strings.Contains(hints.Render(err), "hint: grant the identity of this instance") {
 			t.Errorf("%s, denied: %v", what, err)
 		}
 	}
@@ -117,7 +118,7 @@ func TestAWSSecretsManager(t *testing.T) {
 		var in struct{ Name, SecretId, SecretString, ClientRequestToken string } //nolint:revive // The service's spelling.
 		_, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 		if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
-			refuse("SerializationException", err.Error())
+			refuse("SerializationException", hints.Render(err))
 			return
 		}
 		versions, exists := s.secrets[in.Name+in.SecretId]

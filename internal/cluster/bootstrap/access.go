@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -126,7 +127,7 @@ func (r *run) login(ctx context.Context) error {
 	}
 	err = r.Server.Read(ctx, "sys/policies/acl/strongroom-admin", session.Reveal(), nil)
 	if vault.StatusCode(err) != http.StatusForbidden {
-		return fmt.Errorf("the agent's token is able to read policies, which it must not: %v", err)
+		return fmt.Errorf("the agent's token is able to read policies, which it must not: %s", cmp.Or(hints.Render(err), "the request has succeeded"))
 	}
 	r.state.Members = len(members)
 	return nil

@@ -228,8 +228,7 @@ func (r *run) until(ctx context.Context, limit time.Duration, f func(context.Con
 		}
 		last = err
 		if time.Since(printed) >= reminderIntervals*r.Limits.Interval {
-			reason, _ := hints.Split(err.Error())
-			r.Print("waiting: " + page.Printable(reason))
+			r.Print("waiting: " + page.Printable(hints.Line(err)))
 			printed = time.Now()
 		}
 	}

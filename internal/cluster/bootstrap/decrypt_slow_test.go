@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -47,7 +48,7 @@ func TestHoldersDecryptTheirSharesByHand(t *testing.T) {
 	}
 	m.options.Identity.Bootstrap.Shares[0].PGP = public
 	m.options.Limits.Active = time.Second
-	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "the server is sealed") {
+	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(hints.Render(err), "the server is sealed") {
 		t.Fatalf("got %v", err)
 	}
 	var private bytes.Buffer

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -85,7 +86,7 @@ func TestTracesOfAnEarlierClusterPreventANewOne(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := r.checkEarlier(t.Context()); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			if err := r.checkEarlier(t.Context()); (err == nil) != (c.want == "") || err != nil && !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
@@ -128,7 +129,7 @@ func TestHintAfterALostResponseLeadsToACluster(t *testing.T) {
 		}
 		return err
 	})
-	refusal := fmt.Sprint(Run(t.Context(), m.options))
+	refusal := hints.Render(Run(t.Context(), m.options))
 
 	// The operator does what the hint says. The reset records the cluster, and gives the node a new id.
 	m = start(3)

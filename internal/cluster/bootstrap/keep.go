@@ -50,7 +50,7 @@ func (r *run) identifyStorage(ctx context.Context) {
 	defer cancel()
 	keys, err := r.ReadKeys(ctx)
 	if err != nil {
-		r.Print("the shares identify their cluster only by its name: " + err.Error())
+		r.Print("the shares identify their cluster only by its name: " + hints.Render(err))
 		return
 	}
 	for i := range r.state.Envelopes {

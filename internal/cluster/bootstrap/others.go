@@ -18,8 +18,7 @@ func (r *run) awaitOthers(ctx context.Context) error {
 		return err
 	}
 	r.ignoresUnreachable = true
-	reason, _ := hints.Split(err.Error())
-	r.Print("the lock and the backups decide whether a cluster exists: " + page.Printable(reason))
+	r.Print("the lock and the backups decide whether a cluster exists: " + page.Printable(hints.Line(err)))
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -55,7 +56,7 @@ func TestInstanceThatIsNotAdmittedTakesNoLockAndInitialisesNothing(t *testing.T)
 			return nil
 		}
 		err := Run(t.Context(), m.options)
-		if _, waits := errors.AsType[awaited](err); !waits || !strings.Contains(err.Error(), "warm pool") || store.content != nil {
+		if _, waits := errors.AsType[awaited](err); !waits || !strings.Contains(hints.Render(err), "warm pool") || store.content != nil {
 			t.Errorf("got %v, and the lock %q", err, store.content)
 		}
 	}

@@ -23,7 +23,7 @@ func Patiently(ctx context.Context, attempt func(context.Context) error, say fun
 		if !waits || ctx.Err() != nil {
 			return err
 		}
-		reason, hint := hints.Split(err.Error())
+		reason, hint := hints.Line(err), hints.Of(err)
 		say(hints.Text("still waiting: "+page.Printable(reason), hint))
 	}
 }

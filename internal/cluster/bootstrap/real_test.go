@@ -33,6 +33,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -681,7 +682,7 @@ func nothingIsInitialised(t *testing.T, w *world) {
 				t.Errorf("error %v, said %s", err, text)
 			}
 			if err != nil {
-				text = err.Error()
+				text = hints.Render(err)
 			}
 			if !strings.Contains(text, c.want) {
 				t.Errorf("got %s, want %q", text, c.want)
@@ -714,7 +715,7 @@ func crashes(t *testing.T, w *world) {
 	// The server's answer is lost.
 	m := w.start(3, w.seal).machine()
 	m.killedAt("initialize: answered")
-	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "its response was lost") || !strings.Contains(err.Error(), "wipe its storage") {
+	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "its response was lost") || !strings.Contains(hints.Render(err), "wipe its storage") {
 		t.Errorf("the answer is lost: %v", err)
 	}
 
@@ -844,7 +845,7 @@ func keyHoldersUnseal(t *testing.T, w *world) {
 		holders = append(holders, holder)
 	}
 	m.options.Limits.Active = time.Second
-	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "the server is sealed\n  hint: unseal this node with the key shares") {
+	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(hints.Render(err), "the server is sealed\n  hint: unseal this node with the key shares") {
 		t.Fatalf("got %v", err)
 	}
 	secret := &spy{}

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"os"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -49,7 +51,7 @@ func (r *run) revoke(ctx context.Context) error {
 			return err
 		}
 		if _, err := r.lookup(ctx, token); vault.StatusCode(err) != http.StatusForbidden {
-			return fmt.Errorf("the root token still works after it was revoked: %v", err)
+			return fmt.Errorf("the root token still works after it was revoked: %s", cmp.Or(hints.Render(err), "the request has succeeded"))
 		}
 		if left, err = r.roots(ctx); err != nil {
 			return err

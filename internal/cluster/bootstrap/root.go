@@ -77,7 +77,7 @@ func (r *run) announceInit() {
 		return
 	}
 	if err := atomicfile.WriteFile(r.InitPath, nil, 0o644); err != nil {
-		r.Print("the root token of this bootstrap will raise an alert: " + err.Error())
+		r.Print("the root token of this bootstrap will raise an alert: " + hints.Render(err))
 	}
 }
 

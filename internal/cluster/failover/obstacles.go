@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
@@ -104,7 +105,7 @@ func (n Needs) pluginObstacles(ctx context.Context, node Node) (found []Obstacle
 	}
 	files, err := node.Plugins(ctx)
 	if err != nil {
-		return append(found, Obstacle{Kind: Plugins, Reason: "cannot read the plugins of the node: " + err.Error(),
+		return append(found, Obstacle{Kind: Plugins, Reason: "cannot read the plugins of the node: " + hints.Render(err),
 			Hint: "bake the image again"})
 	}
 	for _, p := range n.plugins {

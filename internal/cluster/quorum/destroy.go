@@ -69,12 +69,21 @@ type LossError struct{ Holdings }
 
 func (e *LossError) Error() string {
 	if len(e.ShareOwners) > 0 {
-		return hints.Text("it keeps the key shares of "+strings.Join(e.ShareOwners, ", ")+", which the cluster and its backups need",
-			"have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard")
+		return "it keeps the key shares of " + strings.Join(e.ShareOwners, ", ") + ", which the cluster and its backups need"
 	}
 	if e.UnsavedAudit != nil {
 		return "its audit entries cannot be saved: " + e.UnsavedAudit.Error()
 	}
-	return hints.Text("it keeps the only copy of the backup from "+e.Backup.UTC().Format(time.RFC3339),
-		"copy its backups with imagebuild snapshot fetch")
+	return "it keeps the only copy of the backup from " + e.Backup.UTC().Format(time.RFC3339)
+}
+
+// ErrorHint is for package hints.
+func (e *LossError) ErrorHint() string {
+	if len(e.ShareOwners) > 0 {
+		return "have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard"
+	}
+	if e.UnsavedAudit != nil {
+		return hints.Of(e.UnsavedAudit)
+	}
+	return "copy its backups with imagebuild snapshot fetch"
 }

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
@@ -137,7 +138,7 @@ func (r *Removal) awaitDrain(ctx context.Context) error {
 }
 
 func (r *Removal) warnNotDrained(ctx context.Context, cause error) {
-	warning := fmt.Sprintf("cannot take %s out of its load balancer first: %v", r.Member, cause)
+	warning := fmt.Sprintf("cannot take %s out of its load balancer first: %v", r.Member, hints.Render(cause))
 	if r.Warn == nil {
 		r.Log.WarnContext(ctx, warning)
 		return

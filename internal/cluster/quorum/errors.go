@@ -24,7 +24,14 @@ type RequestError struct {
 	Err  error
 }
 
-func (e *RequestError) Error() string { return "cannot " + e.What + ": " + vault.Reason(e.Err) }
+func (e *RequestError) Error() string {
+	reason := e.Err.Error()
+	if response, ok := errors.AsType[*vault.ResponseError](e.Err); ok && response.Errors != "" {
+		reason = response.Errors
+	}
+	return "cannot " + e.What + ": " + reason
+}
+
 func (e *RequestError) Unwrap() error { return e.Err }
 
 // NoAccess reports whether a [Key] cannot be used at all, because the cluster has no engine for it or the token's policies do not allow it.

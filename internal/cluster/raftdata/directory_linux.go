@@ -78,7 +78,7 @@ func (d Directory) inspect() (State, error) {
 	s, err := d.readFiles()
 	if err == nil && s.Last.Index > 0 && !copied(s) {
 		if err := d.checkRoom(); err != nil {
-			s.NoRoom = err.Error()
+			s.NoRoom, s.NoRoomHint = hints.Line(err), hints.Of(err)
 		}
 	}
 	return s, err

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Socket is where hostcheck-raft.socket listens. Only root can connect.
@@ -18,6 +20,7 @@ const maxMessage = 64 << 10
 type answer struct {
 	State State  `json:"state"`
 	Error string `json:"error,omitempty"`
+	Hint  string `json:"hint,omitempty"`
 }
 
 // Serve answers one request.
@@ -29,7 +32,7 @@ func Serve(conn io.ReadWriter, do func(Request) (State, error)) error {
 		a.State, err = do(q)
 	}
 	if err != nil {
-		a.Error = err.Error()
+		a.Error, a.Hint = err.Error(), hints.Of(err)
 	}
 	return json.NewEncoder(conn).Encode(a)
 }
@@ -50,7 +53,7 @@ func Call(ctx context.Context, socket string, q Request) (State, error) {
 	case err != nil:
 		return State{}, fmt.Errorf("the service hostcheck-raft does not answer: %w", err)
 	case a.Error != "":
-		return a.State, errors.New(a.Error)
+		return a.State, hints.With(errors.New(a.Error), a.Hint)
 	}
 	return a.State, nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"crypto/rsa"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -166,7 +166,7 @@ func (m *machine) requireUnseals() {
 func (m *machine) requireNoShare(reason string) {
 	m.t.Helper()
 	err := m.Unseal(m.t.Context(), m.connect)
-	if got := fmt.Sprint(err); !strings.Contains(got, reason) {
+	if got := hints.Render(err); !strings.Contains(got, reason) {
 		m.t.Errorf("got %s, want %q", got, reason)
 	}
 	if status := must.Get(m.client().SealStatus(m.t.Context())); !status.Sealed || status.Progress > 0 {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -28,7 +29,7 @@ type ShareStore struct {
 
 // OnNode returns the keeper of this machine.
 func OnNode(product server.Product) *ShareStore {
-	return &ShareStore{Root: "/", Data: raftdata.Directory{Path: product.Data}, Device: "auto", Log: slog.Default()}
+	return &ShareStore{Root: "/", Data: raftdata.Directory{Path: product.Data}, Device: "auto", Log: slog.New(hints.NewTextHandler(os.Stderr, nil))}
 }
 
 func (k *ShareStore) path(name string) string { return filepath.Join(k.Root, name) }
@@ -127,7 +128,7 @@ func (k *ShareStore) state(m *memory, data raftdata.Barrier) unsealstate.State {
 // review tests the shares against the data, and publishes the result. The caller wipes the memory.
 func (k *ShareStore) review(ctx context.Context) (*memory, unsealstate.State) {
 	unreadable := func(err error) (*memory, unsealstate.State) {
-		s := unsealstate.State{Condition: unsealstate.Unreadable, Reason: err.Error()}
+		s := unsealstate.State{Condition: unsealstate.Unreadable, Reason: hints.Render(err)}
 		if ctx.Err() == nil {
 			k.publish(s)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/azure"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
@@ -173,7 +174,7 @@ func TestAzureBlobFails(t *testing.T) {
 // An error names the role or the container that is missing, or what protects the blob.
 func TestAzureBlobErrors(t *testing.T) {
 	b := newBlobs(t)
-	if _, err := b.sink("eyJ.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "AuthorizationPermissionMismatch") || !strings.Contains(err.Error(), "Storage Blob Data Contributor") || strings.Contains(err.Error(), "eyJ") {
+	if _, err := b.sink("eyJ.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "AuthorizationPermissionMismatch") || !strings.Contains(hints.Render(err), "Storage Blob Data Contributor") || strings.Contains(hints.Render(err), "eyJ") {
 		t.Errorf("another token: %v", err)
 	}
 	for _, c := range []struct {
@@ -184,7 +185,7 @@ func TestAzureBlobErrors(t *testing.T) {
 			azureResponse(w, c.status, c.code)
 			return false
 		}
-		if err := b.sink("eyJ.token").Remove(t.Context(), "x"); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := b.sink("eyJ.token").Remove(t.Context(), "x"); err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: %v", c.code, err)
 		}
 	}

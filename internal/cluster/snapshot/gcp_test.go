@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
@@ -222,7 +223,7 @@ func TestGCPBucketFails(t *testing.T) {
 		}
 		return true
 	}
-	if err := objectstore.Put(t.Context(), g.sink("ya29.token"), "large", random(3*gcpPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
+	if err := objectstore.Put(t.Context(), g.sink("ya29.token"), "large", random(3*gcpPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(hints.Render(err), "upload_id") {
 		t.Errorf("got %v", err)
 	}
 	if len(g.objects) > 0 || len(g.sessions) > 0 {
@@ -233,7 +234,7 @@ func TestGCPBucketFails(t *testing.T) {
 // An error names the permission that is missing, or what protects the object.
 func TestGCPBucketErrors(t *testing.T) {
 	g := newFakeGCP(t)
-	if _, err := g.sink("ya29.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "authError") || !strings.Contains(err.Error(), "hint: grant the instance's service account storage.objects") || strings.Contains(err.Error(), "ya29") {
+	if _, err := g.sink("ya29.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "authError") || !strings.Contains(hints.Render(err), "hint: grant the instance's service account storage.objects") || strings.Contains(hints.Render(err), "ya29") {
 		t.Errorf("another token: %v", err)
 	}
 	g.before = func(w http.ResponseWriter, _ *http.Request) bool {

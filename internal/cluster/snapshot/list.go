@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -49,7 +50,7 @@ func ListStore(ctx context.Context, block node.SnapshotSink, u User) Listing {
 }
 
 func unlisted(sink string, err error) Listing {
-	return Listing{Sink: sink, Archives: []Listed{}, Error: err.Error()}
+	return Listing{Sink: sink, Archives: []Listed{}, Error: hints.Render(err)}
 }
 
 // listReaders is the number of manifests that are fetched at once. A sink may contain thousands.
@@ -105,7 +106,7 @@ func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[strin
 		readers.Go(func() error {
 			err := l.Archives[i].describe(ctx, s, there)
 			if err != nil {
-				l.Archives[i].Problem = err.Error()
+				l.Archives[i].Problem = hints.Render(err)
 			}
 			if errors.Is(err, errUnread) {
 				return err
@@ -114,7 +115,7 @@ func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[strin
 		})
 	}
 	if err := readers.Wait(); err != nil {
-		l.Error = err.Error()
+		l.Error = hints.Render(err)
 	}
 	return l
 }

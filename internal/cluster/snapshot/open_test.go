@@ -9,6 +9,7 @@ import (
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cloud/azure"
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
@@ -82,7 +83,7 @@ func TestS3Keys(t *testing.T) {
 		t.Errorf("key %q, %v", k.AccessKeyID, err)
 	}
 	sink.References["session_token"] = node.Reference("file:" + d + "/absent")
-	if _, err := keys(); err == nil || strings.Contains(err.Error(), "s3cr3t") {
+	if _, err := keys(); err == nil || strings.Contains(hints.Render(err), "s3cr3t") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/node"
@@ -93,7 +94,7 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 
 	open("mistyped")
 	_, err = storeClient(node.SnapshotSink{}, reference.Reader{}, onNode).Get("https://example.com/")
-	if err == nil || !strings.Contains(err.Error(), "proxy.credentials") || strings.Contains(err.Error(), "mistyped") {
+	if err == nil || !strings.Contains(err.Error(), "proxy.credentials") || strings.Contains(hints.Render(err), "mistyped") {
 		t.Errorf("with a wrong password: %v", err)
 	}
 }

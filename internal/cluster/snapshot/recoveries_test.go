@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -53,7 +54,7 @@ func TestADamagedCopyOrBucketHidesNoOtherRecord(t *testing.T) {
 	}
 
 	got, err := prod.Read(t.Context())
-	if !got.Excludes("b") || err == nil || !strings.Contains(err.Error(), damaged) {
+	if !got.Excludes("b") || err == nil || !strings.Contains(hints.Render(err), damaged) {
 		t.Errorf("got %v and %v", got, err)
 	}
 }

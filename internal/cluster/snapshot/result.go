@@ -9,6 +9,7 @@ type Result struct {
 	Began   time.Time    `json:"began,omitzero"`    // start of the snapshot, if one was due
 	Seconds float64      `json:"seconds,omitempty"` // duration of the snapshot
 	Error   string       `json:"error,omitempty"`   // why the run failed before it reached a sink
+	Hint    string       `json:"hint,omitempty"`    // for Error
 	Sinks   []SinkResult `json:"sinks,omitempty"`
 	// ClusterID is empty unless this is the active node.
 	ClusterID string `json:"cluster_id,omitempty"`

@@ -17,6 +17,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
@@ -123,7 +124,7 @@ func TestS3Fails(t *testing.T) {
 	} {
 		b := newBucket(t)
 		b.before = fail
-		if err := objectstore.Put(t.Context(), b.sink(), "large", random(3*testPart)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := objectstore.Put(t.Context(), b.sink(), "large", random(3*testPart)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v", want, err)
 		}
 		b.before = nil
@@ -149,7 +150,7 @@ func TestS3Errors(t *testing.T) {
 			s3Response(w, c.status, code, "no")
 			return false
 		}
-		if err := b.sink().PutNew(t.Context(), "x", nil); err == nil || !strings.Contains(err.Error(), code) || !strings.Contains(err.Error(), c.want) {
+		if err := b.sink().PutNew(t.Context(), "x", nil); err == nil || !strings.Contains(hints.Render(err), code) || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: got %v", code, err)
 		}
 	}

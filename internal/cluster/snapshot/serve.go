@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -47,7 +48,7 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.SourceState
 		}
 		m, err := r.backUp(ctx, s, standing)
 		if err != nil {
-			result.Error = err.Error()
+			result.Error = hints.Render(err)
 			return result
 		}
 		result.setArchive(m)
@@ -55,14 +56,14 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.SourceState
 		v, unlisted = s.survey(ctx, r.Now)
 	}
 	if keepAll != nil {
-		result.Warning = "no backup is deleted: " + keepAll.Error()
+		result.Warning = "no backup is deleted: " + hints.Render(keepAll)
 		r.Log.Warn("no backup is deleted", "sink", sink.Name(), "reason", keepAll)
 		return result
 	}
 	removed, err := prune(ctx, s, r.Retention.expired(v, r.Now(), r.Every), result.Archive)
 	result.Removed += removed
 	if err := cmp.Or(unlisted, err); err != nil { // the backup itself succeeded
-		result.Warning = err.Error()
+		result.Warning = hints.Render(err)
 		r.Log.Warn("cannot delete expired snapshots", "sink", sink.Name(), "error", err)
 	}
 	return result

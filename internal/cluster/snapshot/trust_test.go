@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
@@ -38,7 +39,7 @@ var someUser = User{Getenv: func(string) string { return "key" }}
 func requireListFails(t *testing.T, s Sink, want string) {
 	t.Helper()
 	_, err := s.List(t.Context())
-	if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Count(got, "hint:") != 1 || strings.Contains(got, proxytest.Password) {
+	if got := hints.Render(err); !strings.Contains(got, want) || strings.Count(got, "hint:") != 1 || strings.Contains(got, proxytest.Password) {
 		t.Errorf("got %q, want %q with one hint", got, want)
 	}
 }
@@ -76,7 +77,7 @@ func TestWorkstationDoesNotBlameTheFirewallOfTheNodes(t *testing.T) {
 	closed := httptest.NewServer(nil)
 	closed.Close()
 	_, err := storeClient(node.SnapshotSink{}, reference.Reader{}, onWorkstation).Get("https://" + closed.Listener.Addr().String())
-	if got := fmt.Sprint(apierror.Unanswered(err)); !strings.Contains(got, "this computer reaches") || strings.Contains(got, "firewall") {
+	if got := hints.Render(apierror.Unanswered(err)); !strings.Contains(got, "this computer reaches") || strings.Contains(got, "firewall") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
@@ -51,7 +52,7 @@ func TestCheckFile(t *testing.T) {
 	if err := os.Remove(path + manifestSuffix); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := CheckFile(path, nil); err == nil || !strings.Contains(err.Error(), "hint: decrypt it with --identity") {
+	if _, err := CheckFile(path, nil); err == nil || !strings.Contains(hints.Render(err), "hint: decrypt it with --identity") {
 		t.Errorf("with neither: %v", err)
 	}
 	if got, err := CheckFile(path, with); err != nil || got.Content == nil || got.Manifest != nil {
@@ -70,7 +71,7 @@ func TestReadIdentities(t *testing.T) {
 	if err := os.WriteFile(path, []byte("AGE-SECRET-KEY-1NOTAKEY\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadIdentities(path); err == nil || strings.Contains(err.Error(), "NOTAKEY") {
+	if _, err := ReadIdentities(path); err == nil || strings.Contains(hints.Render(err), "NOTAKEY") {
 		t.Errorf("got %v", err)
 	}
 	k := key(t)

@@ -116,8 +116,7 @@ func (a *assessor) checkCopy() {
 	case a.Copy != nil && a.isRecent(a.Copy.Taken), a.Copy == nil && a.rejected != nil:
 		return
 	case a.unlisted != nil:
-		reason, _ := hints.Split(a.unlisted.Error())
-		a.lacks(BackupGap, "the backups cannot be listed from here ("+strings.Join(strings.Fields(reason), " ")+")")
+		a.lacks(BackupGap, "the backups cannot be listed from here ("+strings.Join(strings.Fields(hints.Line(a.unlisted)), " ")+")")
 	case a.Copy != nil:
 		a.lacks(BackupGap, "no recent backup was found away from the nodes")
 	default:
@@ -146,10 +145,10 @@ func (a *assessor) checkRejected() {
 	switch {
 	case errors.Is(a.rejected, snapshot.ErrOtherKey):
 		a.lacks(BackupKeyGap, clusterdir.BackupKey+" does not open the newest backup")
-		a.askForBackup(fmt.Sprintf("%v. If %s is outdated, get the latest version from version control.", a.rejected, a.run.Dir.Path(clusterdir.BackupKey)))
+		a.askForBackup(fmt.Sprintf("%v. If %s is outdated, get the latest version from version control.", hints.Render(a.rejected), a.run.Dir.Path(clusterdir.BackupKey)))
 	case a.rejected != nil:
 		a.lacks(BackupGap, "the newest backup is damaged or unreadable")
-		a.askForBackup(a.rejected.Error() + ".")
+		a.askForBackup(hints.Render(a.rejected) + ".")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -30,7 +31,7 @@ func TestOlderBackupsOutliveTheirMachine(t *testing.T) {
 
 	must.NoError(t, os.RemoveAll(s.run.Dir.Path(CopiesDir)))
 	s.write(CopiesDir, nil) // Nothing can be copied there.
-	if err := SaveFromDisks(t.Context(), s.run, v, v.Nodes); err == nil || !strings.Contains(err.Error(), "--no-backup") {
+	if err := SaveFromDisks(t.Context(), s.run, v, v.Nodes); err == nil || !strings.Contains(hints.Render(err), "--no-backup") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	s.run.Options.NoBackup = true

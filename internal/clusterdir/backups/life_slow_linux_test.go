@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -101,7 +102,7 @@ func TestFailingStoreHoldsUpAChange(t *testing.T) {
 	m.mu.Lock()
 	m.failingStore = true
 	m.mu.Unlock()
-	if err := BeforeChange(s.run).Do(t.Context()); !strings.Contains(fmt.Sprint(err), "--no-backup") {
+	if err := BeforeChange(s.run).Do(t.Context()); !strings.Contains(hints.Render(err), "--no-backup") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	s.run.Options.NoBackup = true
@@ -207,7 +208,7 @@ func (s *site) refuseOutdatedCopy() {
 
 	recorded := must.Get(s.run.Dir.Record()).ClusterID
 	must.NoError(s.t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "namesake" }))
-	if offers, err := InStores(s.t.Context(), s.run); len(offers) > 0 || !strings.Contains(fmt.Sprint(err), "other clusters") {
+	if offers, err := InStores(s.t.Context(), s.run); len(offers) > 0 || !strings.Contains(hints.Render(err), "other clusters") {
 		s.t.Errorf("another cluster of the same name is offered %d archives: %v", len(offers), err)
 	}
 	must.NoError(s.t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = recorded }))
@@ -250,7 +251,7 @@ func (s *site) restoreWithKills() error {
 func (s *site) offerShareTooEarly() {
 	v := s.view()
 	unsealer := holder.Unsealer{Holder: holder.New(v.Session, s.Identity(), s.say)}
-	if target := must.Get(unsealer.Plan(s.t.Context()))[0]; !strings.Contains(fmt.Sprint(target.Err), "another cluster") {
+	if target := must.Get(unsealer.Plan(s.t.Context()))[0]; !strings.Contains(hints.Render(target.Err), "another cluster") {
 		s.t.Errorf("the temporary cluster would get alice's share: %v", target.Err)
 	}
 	if _, err := keyshares.Unseal(s.t.Context(), must.Get(newTarget(v.Nodes[0])).server, []byte(s.bobShare), false); err == nil {

@@ -73,9 +73,8 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 		}}}
 	}
 	if errors.Is(err, rehearse.ErrNoPlugin) {
-		reason, _ := hints.Split(err.Error())
 		return &clusterdir.Pending{Tasks: []clusterdir.Task{{
-			Text:     "An admin must run a restore test with the seal's stanza and its plugin (see imagebuild help restore-test): " + reason,
+			Text:     "An admin must run a restore test with the seal's stanza and its plugin (see imagebuild help restore-test): " + hints.Line(err),
 			Commands: []string{r.Dir.Command("snapshot rehearse", "--config", "seal.hcl")},
 		}}}
 	}
@@ -176,8 +175,7 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 		}
 		found, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
 		if err != nil {
-			reason, _ := hints.Split(err.Error())
-			warn(r, hints.With(errors.New(reason), "a current key holder can test the restore: see imagebuild help restore-test"))
+			warn(r, hints.With(errors.New(hints.Line(err)), "a current key holder can test the restore: see imagebuild help restore-test"))
 		}
 		return found, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -177,7 +178,7 @@ func (s *site) restore() (int, error) {
 
 func (s *site) requireRefusal(want string) {
 	s.t.Helper()
-	if _, err := s.restore(); !strings.Contains(fmt.Sprint(err), want) {
+	if _, err := s.restore(); !strings.Contains(hints.Render(err), want) {
 		s.t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }

@@ -31,7 +31,7 @@ func BeforeChange(r *clusterdir.Run) clusterdir.Step {
 		case err == nil || ctx.Err() != nil:
 			return err
 		case r.Options.NoBackup:
-			r.Say("Going on WITHOUT a new backup: " + err.Error())
+			r.Say("Going on WITHOUT a new backup: " + hints.Render(err))
 			return nil
 		}
 		return hints.With(err, "if this change is what repairs the backups, run "+r.RepeatWith("--no-backup"))
@@ -116,7 +116,7 @@ func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (s
 
 func warn(r *clusterdir.Run, err error) {
 	if err != nil {
-		r.Say("Warning: " + err.Error())
+		r.Say("Warning: " + hints.Render(err))
 	}
 }
 

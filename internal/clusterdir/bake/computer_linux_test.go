@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
 	"github.com/strongroom/strongroom/internal/image"
@@ -227,6 +228,9 @@ func (c *computer) wantNothingToDo(running ...clusterdir.Image) {
 
 func wantText(t *testing.T, got any, parts ...string) {
 	t.Helper()
+	if err, ok := got.(error); ok {
+		got = hints.Render(err)
+	}
 	for _, part := range parts {
 		if !strings.Contains(fmt.Sprint(got), part) {
 			t.Fatalf("no %q in: %v", part, got)

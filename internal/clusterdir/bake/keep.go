@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/images"
 )
@@ -120,7 +121,7 @@ func (b *baker) obtainVerified(ctx context.Context) error {
 	if !errors.Is(err, images.ErrChanged) {
 		return err
 	}
-	b.run.Say(fmt.Sprintf("Warning: %s is moved to %s, because %v.", b.dir.Path(clusterdir.ImageDir), b.dir.Path(differentDir), err))
+	b.run.Say(fmt.Sprintf("Warning: %s is moved to %s, because %v.", b.dir.Path(clusterdir.ImageDir), b.dir.Path(differentDir), hints.Render(err)))
 	if err := b.moveAside(); err != nil {
 		return err
 	}
@@ -153,7 +154,7 @@ func (b *baker) isObsolete(i clusterdir.Image) bool {
 // warnIfNotKept lets a repair or an upgrade go on without the copy.
 func (b *baker) warnIfNotKept(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() == nil {
-		b.run.Say("Warning: The image was not kept for repairs and restores: " + err.Error())
+		b.run.Say("Warning: The image was not kept for repairs and restores: " + hints.Render(err))
 	}
 	return ctx.Err()
 }

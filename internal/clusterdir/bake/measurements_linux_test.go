@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -33,7 +34,7 @@ func TestCloneKnowsTheMeasurementsOfItsImages(t *testing.T) {
 
 	b.write(MeasurementsDir+"/4.json", "<<<<<<<")
 	_, _, err := Measurements(b.Dir)
-	wantText(t, fmt.Sprint(err), "4.json", "version control")
+	wantText(t, hints.Render(err), "4.json", "version control")
 }
 
 func serialsOf(images []measure.Statement) (serials []int64) {

@@ -62,7 +62,7 @@ func (b *baker) obtainStep(kept *images.Listing) clusterdir.Step {
 	}
 	return clusterdir.Step{Title: title, Do: b.obtain, Check: func(ctx context.Context) error {
 		if kept.Problem != nil && !kept.AwaitsStore() {
-			b.run.Say("Warning: A copy of the image may exist, but cannot be looked for: " + kept.Problem.Error())
+			b.run.Say("Warning: A copy of the image may exist, but cannot be looked for: " + hints.Render(kept.Problem))
 		}
 		return check(ctx)
 	}}
@@ -82,14 +82,13 @@ func (b *baker) obtain(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		b.run.Say(fmt.Sprintf("Warning: The copy of the image %s in %s cannot be used: %v", c.Image.Version, c.Place(), err))
+		b.run.Say(fmt.Sprintf("Warning: The copy of the image %s in %s cannot be used: %v", c.Image.Version, c.Place(), hints.Render(err)))
 	}
 	err := b.reproduce(ctx)
 	if err == nil || ctx.Err() != nil || !b.wanted().OrSubstitute {
 		return err
 	}
-	reason, _ := hints.Split(err.Error())
-	b.run.Say("Baking a substitute, because the image was not reproduced: " + reason)
+	b.run.Say("Baking a substitute, because the image was not reproduced: " + hints.Line(err))
 	return b.bakeSubstitute(ctx)
 }
 
@@ -122,7 +121,7 @@ func (b *baker) bakeSubstitute(ctx context.Context) error {
 		return err
 	}
 	if err != nil { // The cache may still have them.
-		b.run.Say("Warning: Trying the locked packages: " + err.Error())
+		b.run.Say("Warning: Trying the locked packages: " + hints.Render(err))
 		packages = *b.lock
 	}
 	if err := b.addPrograms(ctx, &packages, server); err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
@@ -55,7 +56,7 @@ func executeLogged(ctx context.Context, r *clusterdir.Run, packer clusterdir.Com
 		r.Say(strings.ReplaceAll(message, "\t", "    "))
 	}
 	if log.writeErr != nil {
-		r.Say("warning: the log is incomplete: " + log.writeErr.Error())
+		r.Say("warning: the log is incomplete: " + hints.Render(log.writeErr))
 	}
 	return err
 }

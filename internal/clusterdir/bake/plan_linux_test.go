@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -352,7 +353,7 @@ func TestErrorsHideThePasswordOfAMirror(t *testing.T) {
 	clear(b.vendor.Files)
 	_, err := Server(t.Context(), &b.Run)
 	wantText(t, err, "404")
-	if strings.Contains(err.Error(), "PLANTED") {
+	if strings.Contains(hints.Render(err), "PLANTED") {
 		t.Error(err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/images"
@@ -102,7 +103,7 @@ func (c *recipe) findProgram(ctx context.Context, r *clusterdir.Run, p image.Bin
 		if err == nil {
 			return cached, true
 		}
-		r.Say("Warning: " + err.Error())
+		r.Say("Warning: " + hints.Render(err))
 	}
 	return "", false
 }

@@ -150,7 +150,7 @@ func (s *serverSource) readRelease(b block) {
 	s.release.At, _ = time.Parse(time.RFC3339, b.text("valid_at"))
 	s.release.Timeout, _ = time.ParseDuration(b.text("timeout"))
 	if err := checkRelease(s.pinned, s.release.Mirror); err != nil {
-		b.refuse(b.SrcRange, err.Error(), "correct the block (see imagebuild help packer)")
+		b.refuse(b.SrcRange, hints.Render(err), "correct the block (see imagebuild help packer)")
 	}
 }
 
@@ -175,7 +175,7 @@ func (c *recipe) readProfile(source block) {
 func (c *recipe) readPackages(source block) {
 	packages, err := image.PackageNames(source.list("packages"))
 	if err != nil {
-		source.refuse(source.Attributes["packages"].NameRange, "packages: "+err.Error(), "list the names of Debian's packages")
+		source.refuse(source.Attributes["packages"].NameRange, "packages: "+hints.Render(err), "list the names of Debian's packages")
 	}
 	if source.flag("network_firmware") {
 		packages = append(packages, image.NetworkFirmware(c.choice.Distribution)...)
@@ -198,7 +198,7 @@ func (c *recipe) readPackages(source block) {
 	}
 	c.spec.Epoch, err = image.SourceDateEpoch(c.spec.Snapshot)
 	if err := cmp.Or(err, image.ValidateForLock(c.spec)); err != nil {
-		source.refuse(source.SrcRange, err.Error(), "correct the block (see imagebuild help packer)")
+		source.refuse(source.SrcRange, hints.Render(err), "correct the block (see imagebuild help packer)")
 	}
 }
 

@@ -86,8 +86,7 @@ func (c *recipe) explainDownload(err error) error {
 		return hints.With(fmt.Errorf("get the server: %w", err), "the version and any mirror are set in "+file)
 	}
 	hint := "check the version in " + file + ", or set a mirror there; a mirror without index.json needs an exact version"
-	problem, _ := hints.Split(err.Error())
-	return hints.With(errors.New("get the server: "+problem), hint)
+	return hints.With(errors.New("get the server: "+hints.Line(err)), hint)
 }
 
 // explainPrograms names the template. A colleague's computer may lack a program at the path that init was given.

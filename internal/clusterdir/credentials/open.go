@@ -51,8 +51,7 @@ func recorded(r *clusterdir.Run, failure error) (clusterdir.Location, error) {
 	if err != nil || len(record.Location.Nodes) == 0 {
 		return remembered(r, errors.Join(failure, err))
 	}
-	reason, _ := hints.Split(failure.Error())
-	r.Say(fmt.Sprintf("warning: using the addresses in %s: %s", r.Dir.Path(clusterdir.RecordFile), reason))
+	r.Say(fmt.Sprintf("warning: using the addresses in %s: %s", r.Dir.Path(clusterdir.RecordFile), hints.Line(failure)))
 	return record.Location, nil
 }
 
@@ -68,7 +67,6 @@ func remembered(r *clusterdir.Run, failure error) (clusterdir.Location, error) {
 	if len(location.Nodes) == 0 {
 		return location, failure
 	}
-	reason, _ := hints.Split(failure.Error())
-	r.Say("warning: using the addresses in your context: " + reason)
+	r.Say("warning: using the addresses in your context: " + hints.Line(failure))
 	return location, nil
 }

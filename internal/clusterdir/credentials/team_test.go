@@ -12,6 +12,7 @@ import (
 	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -113,7 +114,7 @@ func (m *team) directoryKeyOf(name string) string {
 
 func requireError(t *testing.T, err error, want string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
+	if err == nil || !strings.Contains(hints.Render(err), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

@@ -76,8 +76,7 @@ func (f Facts) rootDifferences(r *clusterdir.Run, excluded error) Differences {
 	case isOnlyListed: // A cloud's nodes get the next root CA only by a change.
 		return Differences{{excluded, NeedsEdit}, {excluded, BlocksFirstStart}}
 	case r.Options.Restore != "":
-		problem, _ := hints.Split(excluded.Error())
-		excluded = hints.With(errors.New(problem), "restore with a name and addresses within these, and change the root CA afterwards")
+		excluded = hints.With(errors.New(hints.Line(excluded)), "restore with a name and addresses within these, and change the root CA afterwards")
 	}
 	return Differences{{excluded, BlocksChanges}}
 }

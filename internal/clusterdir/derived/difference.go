@@ -38,7 +38,7 @@ func (p Place) Differs(effect Effect, fix, format string, arguments ...any) Diff
 }
 
 func (d Difference) String() string {
-	problem, fix := hints.Split(d.Err.Error())
+	problem, fix := hints.Line(d.Err), hints.Of(d.Err)
 	return problem + ". Remedy: " + cmp.Or(fix, "correct it") + "."
 }
 

@@ -44,9 +44,8 @@ func (l *Listing) describeLack(w Wanted) string {
 	needed := "A restore needs the image " + w.Version
 	switch {
 	case l.IsOutOfReach(w):
-		reason, _ := hints.Split(l.Problem.Error())
 		return fmt.Sprintf("%s, whose object store cannot be asked (%s). An admin should fix this computer's access to the store.",
-			needed, strings.Join(strings.Fields(reason), " "))
+			needed, strings.Join(strings.Fields(hints.Line(l.Problem)), " "))
 	case len(l.stores) > 0:
 		return needed + ", which the object store lacks. An admin should put it there, preferably from the computer that baked it."
 	case l.hasStore && !l.run.IsAdmin():

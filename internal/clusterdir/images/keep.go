@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -98,6 +99,6 @@ func signerOf(dir clusterdir.Directory) (string, error) {
 
 func (l *Listing) warn(err error) {
 	if err != nil {
-		l.run.Say("Warning: " + err.Error())
+		l.run.Say("Warning: " + hints.Render(err))
 	}
 }

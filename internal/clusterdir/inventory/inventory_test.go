@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
@@ -105,7 +106,7 @@ func TestEachMistakeIsReportedOnceWithItsLine(t *testing.T) {
 		{`operator { clients = ["10.0.8.0/24"] }`, "", "14: node.hcl of m1 has no operator block"},
 	} {
 		_, err := checked(strings.Replace(withMachines(2), c.old, c.new, 1), image)
-		if got := fmt.Sprint(err); !strings.HasPrefix(got, "site/rack.hcl:"+c.want) ||
+		if got := hints.Render(err); !strings.HasPrefix(got, "site/rack.hcl:"+c.want) ||
 			strings.Count(got, "site/rack.hcl:") != 1 || strings.Contains(got, "hunter2") {
 			t.Errorf("%s: want only %q, got: %s", c.new, c.want, got)
 		}

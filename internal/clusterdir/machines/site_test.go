@@ -11,6 +11,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -141,6 +142,9 @@ func (s *site) founders() (names []string) {
 
 func expect(t *testing.T, got any, pattern string) {
 	t.Helper()
+	if err, ok := got.(error); ok {
+		got = hints.Render(err)
+	}
 	if !regexp.MustCompile("(?s)" + pattern).MatchString(fmt.Sprint(got)) {
 		t.Errorf("got %v, want %s", got, pattern)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node"
@@ -114,7 +115,7 @@ func TestAdoptionRefusesWhatCouldNotJoin(t *testing.T) {
 			replace(t, "move/"+c.file, c.old, c.with)
 		}
 		_, err := Init(t.Context(), request(c.flags))
-		if _, absent := os.Stat("prod"); err == nil || !strings.Contains(err.Error(), want) || absent == nil {
+		if _, absent := os.Stat("prod"); err == nil || !strings.Contains(hints.Render(err), want) || absent == nil {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -139,7 +140,7 @@ func TestAdoptionRefusesAListenerThatKeepsTheAdminsOut(t *testing.T) {
 	} {
 		adoptListener(t, settings)
 		_, err := Init(t.Context(), request(fromMove))
-		isExplained := err != nil && strings.Contains(err.Error(), want) && strings.Contains(err.Error(), "admins")
+		isExplained := err != nil && strings.Contains(hints.Render(err), want) && strings.Contains(hints.Render(err), "admins")
 		if isExplained != (want != "") || err != nil && want == "" {
 			t.Errorf("%s: got %v", settings, err)
 		}

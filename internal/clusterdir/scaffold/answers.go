@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -164,7 +165,7 @@ func (v *interview) isOpen(q clusterdir.Question, p *pass) bool {
 	}
 	err := p.misfit(q, a.values)
 	if err != nil {
-		v.Terminal.Say(err.Error())
+		v.Terminal.Say(hints.Render(err))
 	}
 	return err != nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -20,7 +21,7 @@ func (v *interview) reopen(questions []clusterdir.Question, mistake error) error
 			v.Terminal.Say(fmt.Sprintf("  %-24s %s", q.Flag, a))
 		}
 	}
-	v.Terminal.Say(mistake.Error())
+	v.Terminal.Say(hints.Render(mistake))
 
 	which := clusterdir.Question{Prompt: "Answer to change, by its flag", Check: oneOf(flags...),
 		Clean: func(flag string) string { return strings.TrimLeft(flag, "-") }}

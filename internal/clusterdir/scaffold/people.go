@@ -177,8 +177,7 @@ func (p *people) makeUserAdmin(identity *holder.Identity) error {
 	}
 	p.admins = []keys.Person{{Name: nameOfUser(), Role: operator.Admin, Key: own[0]}}
 	if err := keys.CheckPeople(p.all()); err != nil {
-		reason, _ := hints.Split(err.Error())
-		return errors.New("you would be the only admin, but " + reason)
+		return errors.New("you would be the only admin, but " + hints.Line(err))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -38,7 +39,7 @@ func TestCompanysCAThatCannotSignIsRefused(t *testing.T) {
 		"does not permit":     onVM + "ca:company.pem ca-key:company.key",
 	} {
 		_, err := Init(t.Context(), request(flags))
-		if _, missing := os.Stat("prod"); err == nil || !strings.Contains(err.Error(), want) || missing == nil {
+		if _, missing := os.Stat("prod"); err == nil || !strings.Contains(hints.Render(err), want) || missing == nil {
 			t.Errorf("got %v, want %q and no directory", err, want)
 		}
 	}

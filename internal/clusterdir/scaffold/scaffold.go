@@ -191,8 +191,7 @@ func (d *draft) save(r Request) (*Result, error) {
 		return nil, fmt.Errorf("write %s: %w", r.Dir, err)
 	}
 	if err := checkCaller(r.Dir, identity); err != nil {
-		reason, _ := hints.Split(err.Error())
-		result.Warnings = append(result.Warnings, "You cannot run up without the private key of an admin, which --identity names: "+reason+".")
+		result.Warnings = append(result.Warnings, "You cannot run up without the private key of an admin, which --identity names: "+hints.Line(err)+".")
 	}
 	return result, nil
 }

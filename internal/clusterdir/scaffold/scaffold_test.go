@@ -21,6 +21,7 @@ import (
 	"filippo.io/age"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -227,7 +228,7 @@ func TestWrongFlagsLeaveNothingBehind(t *testing.T) {
 		onVM + "gateway:192.0.2.12 dns:192.0.2.1":           "of the gateway",
 	} {
 		_, err := Init(t.Context(), request(flags))
-		if !errors.As(err, new(FlagError)) || !regexp.MustCompile(want).MatchString(err.Error()) || strings.Contains(err.Error(), "hunter2") {
+		if !errors.As(err, new(FlagError)) || !regexp.MustCompile(want).MatchString(hints.Render(err)) || strings.Contains(hints.Render(err), "hunter2") {
 			t.Errorf("%s: got %v, want %q", flags, err, want)
 		}
 		if left := append(must.Get(os.ReadDir(".")), must.Get(os.ReadDir(home))...); len(left) > 0 {
@@ -243,7 +244,7 @@ func TestOccupiedDirectoryGetsTheHintThatFitsIt(t *testing.T) {
 	} {
 		newUser(t)
 		put(t, "prod/"+file, nil)
-		if _, err := Init(t.Context(), request("platform:lab")); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Init(t.Context(), request("platform:lab")); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("with %s: got %v, want %q", file, err, want)
 		}
 	}

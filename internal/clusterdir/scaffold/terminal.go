@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
@@ -58,7 +59,7 @@ func ask(t Terminal, q clusterdir.Question, earlier clusterdir.Settings, propose
 			err = fits(q, earlier, values)
 		}
 		if err != nil {
-			t.Say("  " + err.Error())
+			t.Say("  " + hints.Render(err))
 			continue
 		}
 		a.values = values

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -127,7 +128,7 @@ func TestEndedInputLeavesTheAnswersAsACommand(t *testing.T) {
 	r := request("threshold:1 bmc-username:a'b debian-mirror:http://mirror.example.net/debian")
 	r.Terminal = d
 	_, err := Init(t.Context(), r)
-	shown := fmt.Sprintln(&d.screen, err)
+	shown := fmt.Sprintln(&d.screen, hints.Render(err))
 	for _, want := range []string{"imagebuild init prod --platform rack --name vault.example.net ", "--node-address 192.0.2.11/24",
 		`--bmc-username 'a'"'"'b'`, "--debian-mirror http://mirror.example.net/debian"} {
 		if err == nil || !strings.Contains(shown, want) || strings.Contains(shown, "hunter2") {

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
@@ -134,7 +135,7 @@ func TestRefusalsGiveTheTrueReason(t *testing.T) {
 		{"holder", "bob=https://github.com/bob.keys", "downloads nothing"},
 	} {
 		_, err := Init(t.Context(), rackWith(t, map[string][]string{test.flag: strings.Split(test.values, "|")}))
-		if got := fmt.Sprint(err); !regexp.MustCompile("(?s)"+test.want).MatchString(got) || strings.Contains(got, "hunter2") {
+		if got := hints.Render(err); !regexp.MustCompile("(?s)"+test.want).MatchString(got) || strings.Contains(got, "hunter2") {
 			t.Errorf("--%s %s: got %s, want %q", test.flag, test.values, got, test.want)
 		}
 		must.NoError(t, os.RemoveAll("prod"))
@@ -193,7 +194,7 @@ func TestOneOfSeveralKeysIsChosenAndNamed(t *testing.T) {
 		want["bob"] + "AGE-SECRET-KEY-1hunter2\n": "this is the private key",
 	} {
 		put(t, "bob.keys", []byte(content))
-		if _, err := Init(t.Context(), request(onVM+"admin:bob holder:bob=bob.keys")); !strings.Contains(fmt.Sprint(err), reason) {
+		if _, err := Init(t.Context(), request(onVM+"admin:bob holder:bob=bob.keys")); !strings.Contains(hints.Render(err), reason) {
 			t.Errorf("got %v, want %q", err, reason)
 		}
 	}

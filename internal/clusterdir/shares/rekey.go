@@ -94,8 +94,7 @@ func (s *State) rekeyTasks() []clusterdir.Task {
 	text := "A rekey is due, which an admin starts and the holders approve. " + strings.Join(reasons, " ")
 	wanted := s.wanted(0)
 	if err := cmp.Or(wanted.Validate(), holder.CheckKeptThreshold(wanted, s.present().roster())); err != nil && wanted.Threshold > 0 {
-		reason, _ := hints.Split(err.Error())
-		text += " First change keys/holders or " + clusterdir.ThresholdFile + ", because " + reason + "."
+		text += " First change keys/holders or " + clusterdir.ThresholdFile + ", because " + hints.Line(err) + "."
 	}
 	return []clusterdir.Task{task(text, s.dir.Command("rekey start"), s.dir.Command("rekey approve"))}
 }

@@ -20,7 +20,7 @@ func (s *State) Tasks() []clusterdir.Task {
 		return nil
 	}
 	if s.problem != nil {
-		reason, remedy := hints.Split(s.problem.Error())
+		reason, remedy := hints.Line(s.problem), hints.Of(s.problem)
 		return []clusterdir.Task{task("The key shares cannot be checked: " + reason + ". Remedy: " + cmp.Or(remedy, "restore that file from version control"))}
 	}
 	tasks := s.disputes()

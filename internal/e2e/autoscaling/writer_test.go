@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -92,7 +93,7 @@ func (w *writer) record(name string, began time.Time, err error) {
 		w.acknowledged = append(w.acknowledged, name)
 		return
 	}
-	reason := strings.Join(strings.Fields(err.Error()), " ")
+	reason := strings.Join(strings.Fields(hints.Render(err)), " ")
 	w.failures = append(w.failures, fmt.Sprintf("from %s to %s: %s", began.Format(time.TimeOnly), time.Now().Format(time.TimeOnly), reason))
 }
 

@@ -17,6 +17,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/statement"
@@ -295,7 +296,7 @@ func (m *slotMachine) requireFallback(outcome <-chan error, version, reason stri
 	if metrics, err := m.node.Metrics(t.Context()); err != nil || !fellBackSeries.Match(metrics) {
 		t.Errorf("the metrics do not show the fallback: %v", err)
 	}
-	if err := <-outcome; err == nil || !strings.Contains(err.Error(), reason) {
+	if err := <-outcome; err == nil || !strings.Contains(hints.Render(err), reason) {
 		t.Errorf("the operator sees %v, want %q", err, reason)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
@@ -62,7 +63,7 @@ type mirror struct {
 func (m *mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	content, status, err := m.get(r.Context(), r.URL.Path)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadGateway)
+		http.Error(w, hints.Render(err), http.StatusBadGateway)
 		return
 	}
 	if status != http.StatusOK {

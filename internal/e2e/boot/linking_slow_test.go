@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
@@ -20,7 +21,7 @@ func TestProveDynamicServer(t *testing.T) {
 	}
 	slot(t, 1)
 	_, err := imagelab.Prove(t.Context(), imagelab.Options{Disk: filepath.Join(workDir, "dynamic", "disk.raw"), Timeout: bootTimeout, Log: testLog()})
-	if !errors.Is(err, imagelab.ErrServerFails) || !strings.Contains(err.Error(), "invalid option -- 'c'") {
+	if !errors.Is(err, imagelab.ErrServerFails) || !strings.Contains(hints.Render(err), "invalid option -- 'c'") {
 		t.Errorf("error %v, want the words of cat", err)
 	}
 	t.Log(err)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/netboot"
@@ -149,7 +150,7 @@ func (in installer) requireInspectable(t *testing.T) {
 	program := filepath.Join(dir, "installer.efi")
 	must.NoError(t, os.Symlink(filepath.Join(in.dir, in.bundle.File(netboot.UnifiedKernel).Name), program))
 	for _, want := range []string{"is not beside it", "the installer wants"} {
-		if _, err := inspect.OpenTree(t.Context(), program); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := inspect.OpenTree(t.Context(), program); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("the error is %v, want %q", err, want)
 		}
 		must.NoError(t, os.WriteFile(filepath.Join(dir, in.bundle.File(netboot.Disk).Name), []byte("another"), 0o600))

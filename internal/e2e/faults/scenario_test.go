@@ -19,6 +19,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -172,7 +173,7 @@ func (s *storm) settle() {
 		defer cancel()
 		var err error
 		for again := true; again && ctx.Err() == nil; again = err != nil {
-			if err = s.roll(ctx, 45*time.Second); err != nil && s.addFirst && strings.Contains(err.Error(), "remove the surplus") {
+			if err = s.roll(ctx, 45*time.Second); err != nil && s.addFirst && strings.Contains(hints.Render(err), "remove the surplus") {
 				err = nil
 			}
 		}
@@ -257,7 +258,7 @@ func (s *storm) restoreNewest() {
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM), ServerName: clusterHost}},
 	}
 	_, err := restore.Run(s.t.Context(), options)
-	if err != nil && strings.Contains(err.Error(), "no result within") {
+	if err != nil && strings.Contains(hints.Render(err), "no result within") {
 		// Vault 1.21 deadlocks if it stops its autopilot in the middle of an update. This is the remedy of the manual.
 		s.locked(func() {
 			s.count("servers that hung in a restore")

@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/seed"
@@ -79,7 +80,7 @@ func (b *box) start(ctx context.Context, s bmc.Start) {
 		err = b.bootDisk(ctx, s)
 	}
 	if err != nil && ctx.Err() == nil {
-		b.say(b.name, "does not boot: "+err.Error())
+		b.say(b.name, "does not boot: "+hints.Render(err))
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
@@ -124,7 +125,7 @@ func (a *archives) requireCopied() {
 
 // requireNothingNew follows a fetch that has failed.
 func (a *archives) requireNothingNew(err error, want string) {
-	if !strings.Contains(fmt.Sprint(err), want) {
+	if !strings.Contains(hints.Render(err), want) {
 		a.t.Fatalf("got %v, want an error with %q", err, want)
 	}
 	for _, entry := range must.Get(os.ReadDir(a.into.Directory)) {

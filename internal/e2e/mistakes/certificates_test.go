@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -107,7 +108,7 @@ func (n *enrollee) installWrong(random *rand.Rand) {
 	presented := n.presented
 	stored := n.stored()
 	err := n.install(w.chain)
-	if err == nil || operator.ErrorOf(err).Code == operator.Failed || !strings.Contains(err.Error(), w.says) {
+	if err == nil || operator.ErrorOf(err).Code == operator.Failed || !strings.Contains(hints.Render(err), w.says) {
 		n.t.Fatalf("got %v, want a refusal with %q", err, w.says)
 	}
 	n.requirePresents(presented)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -264,7 +265,7 @@ func (c *containers) AllowLogins(allowed bool) {
 				continue
 			}
 			err := c.server(i).Write(c.t.Context(), path, ownToken, body, nil)
-			return err == nil || strings.Contains(err.Error(), "duplicate")
+			return err == nil || strings.Contains(hints.Render(err), "duplicate")
 		}
 		return !allowed
 	})

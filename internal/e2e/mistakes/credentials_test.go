@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -157,7 +158,7 @@ func (n *reloaded) changeWrongly() {
 		wrong{with(node.CredentialCA, certtest.NewCA(n.t, certtest.Today()).PEM), "returned to the previous"},
 	)
 	w.commit()
-	if err := n.reload(a); !strings.Contains(fmt.Sprint(err), w.says) {
+	if err := n.reload(a); !strings.Contains(hints.Render(err), w.says) {
 		n.t.Fatalf("got %v, want an error with %q", err, w.says)
 	}
 }
@@ -176,7 +177,7 @@ func (n *reloaded) changeOnFullDisk() {
 	record := n.options.Root + keystore.Directory + "/credentials"
 	content, absent := os.ReadFile(record)
 	n.onRestart = func() { must.NoError(n.t, errors.Join(os.RemoveAll(record), os.Mkdir(record, 0o700))) }
-	if err := n.reload(n.rightAttempt()); !strings.Contains(fmt.Sprint(err), "cannot write") {
+	if err := n.reload(n.rightAttempt()); !strings.Contains(hints.Render(err), "cannot write") {
 		n.t.Fatalf("got %v", err)
 	}
 	n.onRestart = nil

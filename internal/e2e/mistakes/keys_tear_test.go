@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -97,7 +98,7 @@ func (s *keyScene) judgeTear(torn *shareSet) {
 		node := must.Get(s.anybody().session.Nodes(s.Address(survivor)))[0]
 		operation := pick(s.random, operator.Restart, operator.Reboot)
 		_, err := nodeclient.Call[messages.Outcome](s.t.Context(), node, operation, messages.StopParameters{RiskQuorum: true}, nodeclient.Options{})
-		if err == nil || !strings.Contains(err.Error(), "was torn") {
+		if err == nil || !strings.Contains(hints.Render(err), "was torn") {
 			s.t.Errorf("not refused: the %s of machine %d after a torn rekey has ended with %v", operation, survivor, err)
 		}
 	}

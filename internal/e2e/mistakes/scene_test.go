@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -376,7 +377,7 @@ func (s *scene) repair() {
 		actives := s.inCondition(cluster.Active)
 		switch {
 		case err == nil || len(actives) == 0:
-		case strings.Contains(err.Error(), "hint: --keep"):
+		case strings.Contains(hints.Render(err), "hint: --keep"):
 			c.keep = s.Address(actives[0])
 			_, _ = s.run(s.t.Context(), c)
 		default:

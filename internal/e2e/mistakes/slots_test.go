@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slot"
@@ -76,7 +77,7 @@ func (b *boot) finishTrial() bool {
 		err = b.locked(func() error { return slots.Accept(log) })
 	}
 	if err != nil && b.ctx.Err() == nil {
-		_ = slots.GiveUp(log, err.Error()) // The node reboots even if this fails.
+		_ = slots.GiveUp(log, hints.Render(err)) // The node reboots even if this fails.
 		_ = b.Reboot(b.ctx)
 	}
 	return err == nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
@@ -151,7 +152,7 @@ func runTests(w *terraform.Workspace) (plans map[string]testPlan, failures strin
 			Diagnostic struct{ Severity, Summary, Detail string }
 		}
 		if err := json.Unmarshal([]byte(line), &message); err != nil {
-			return nil, err.Error()
+			return nil, hints.Render(err)
 		}
 		if message.Plan != nil {
 			plans[message.Run] = *message.Plan

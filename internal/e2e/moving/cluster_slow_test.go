@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -150,7 +151,7 @@ func (c *cluster) awaitVoters(hosts ...string) {
 func (c *cluster) agent(host, path string) (int, string) {
 	response, err := c.web.Get("https://" + host + ":9810" + path)
 	if err != nil {
-		return 0, err.Error()
+		return 0, hints.Render(err)
 	}
 	defer response.Body.Close()
 	page, _ := io.ReadAll(response.Body) // what is missing fails the test

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
@@ -214,7 +215,7 @@ func (m *migration) refusesRollout(active string) {
 	source, err := rollout.FromEnvironment(8200, 9810)
 	must.NoError(m.t, err)
 	r := rollout.Rollout{Cluster: source, All: true, Timeout: time.Minute, Interval: time.Second, Print: func(string) {}}
-	if err := r.Apply(m.t.Context()); err == nil || !strings.Contains(err.Error(), "nothing was changed") || !strings.Contains(err.Error(), "is changing its seal") {
+	if err := r.Apply(m.t.Context()); err == nil || !strings.Contains(hints.Render(err), "nothing was changed") || !strings.Contains(hints.Render(err), "is changing its seal") {
 		m.t.Fatalf("the rollout ends with %v", err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -150,7 +151,7 @@ func errorOf(changes []nodeops.Change, err error) error {
 
 func (s *site) requireError(err error, code operator.Code, part string) {
 	s.t.Helper()
-	if err == nil || operator.ErrorOf(err).Code != code || !strings.Contains(err.Error(), part) {
+	if err == nil || operator.ErrorOf(err).Code != code || !strings.Contains(hints.Render(err), part) {
 		s.t.Fatalf("got %v, want the code %s and %q", err, code, part)
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
@@ -114,7 +115,7 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 	active, _ = s.roles()
 	tried, err := s.rollOut(bad, "")
 	s.requireError(err, operator.Failed, "has fallen back from node 3.0")
-	if !strings.Contains(err.Error(), "node-not-held") || len(tried) != 1 || slices.Contains(tried, host(active)) {
+	if !strings.Contains(hints.Render(err), "node-not-held") || len(tried) != 1 || slices.Contains(tried, host(active)) {
 		t.Errorf("%v have rebooted, and %s was active: %v", tried, host(active), err)
 	}
 	s.requireWhole()

@@ -15,6 +15,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
@@ -66,7 +67,7 @@ func TestASecondClusterCannotOverwriteTheRecoveredNode(t *testing.T) {
 		return !slices.ContainsFunc(leftOut, func(i int) bool { return !now[i].Result.Held || now[i].Result.Condition != cluster.Down })
 	})
 	_, err := nodeops.NewPlan(s.survey(true), nodeops.Request{Action: messages.SetPeers})
-	if err == nil || !strings.Contains(err.Error(), "of its log entries") {
+	if err == nil || !strings.Contains(hints.Render(err), "of its log entries") {
 		t.Fatalf("got %v, want a refusal that counts the writes of the second cluster", err)
 	}
 	s.recover(nodeops.Request{Action: messages.SetPeers, Keep: s.admin[recovered].Address})

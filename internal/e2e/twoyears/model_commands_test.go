@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
@@ -74,7 +75,7 @@ func (m *model) imagebuild(ctx context.Context, c *computer, arguments []string,
 	if code, isExit := errors.AsType[exit](err); isExit || err == nil {
 		return int(code)
 	}
-	p.say("imagebuild: " + err.Error())
+	p.say("imagebuild: " + hints.Render(err))
 	if ctx.Err() != nil {
 		return interrupted
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -64,7 +65,7 @@ func (n *machine) serveAPI(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		code, _ := errors.AsType[refusal](err)
 		w.WriteHeader(cmp.Or(int(code), http.StatusBadRequest))
-		answer = object{"errors": []string{err.Error()}}
+		answer = object{"errors": []string{hints.Render(err)}}
 		if code == http.StatusNotFound { // With a text, it would mean that the engine is missing.
 			answer = object{"errors": []string{}}
 		}

@@ -15,6 +15,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -29,7 +30,7 @@ const (
 // requireRecoverable is called when status has exited with 0 on a computer. The story goes on after a failure.
 func (s *story) requireRecoverable(witness *computer) {
 	if err := s.checkRecoverable(witness); err != nil {
-		s.note("FAULT: " + err.Error())
+		s.note("FAULT: " + hints.Render(err))
 		s.t.Errorf("day %d: status exits with 0, but:\n%v", s.days, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
@@ -124,7 +125,7 @@ func (s *story) requireOracleToNotice() {
 		{func() { s.cloneIsCleaned() }, "no backup"},
 	} {
 		loss.happen()
-		if err := s.checkRecoverable(s.onDuty.computer); !strings.Contains(fmt.Sprint(err), loss.want) {
+		if err := s.checkRecoverable(s.onDuty.computer); !strings.Contains(hints.Render(err), loss.want) {
 			s.t.Errorf("the oracle says %v, want %q", err, loss.want)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // broken is one change to what was rendered, and what the checks have to say to it.
@@ -84,7 +86,7 @@ func TestChecksRefuse(t *testing.T) {
 				continue
 			}
 			err := Check("file", []byte(strings.Replace(good, c.old, c.new, 1)))
-			if err == nil || !strings.Contains(err.Error(), c.says) {
+			if err == nil || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("%s: %q in place of %q: %v, want %q", id, c.new, c.old, err, c.says)
 			}
 		}
@@ -175,7 +177,7 @@ func TestChecksReadAsInstallers(t *testing.T) {
 				continue
 			}
 			err := Check("user-data", []byte(strings.Replace(good, c.old, c.new, 1)))
-			if c.says == "" && err != nil || c.says != "" && (err == nil || !strings.Contains(err.Error(), c.says)) {
+			if c.says == "" && err != nil || c.says != "" && (err == nil || !strings.Contains(hints.Render(err), c.says)) {
 				t.Errorf("%s: %q in place of %q: %v, want %q", id, c.new, c.old, err, c.says)
 			}
 		}
@@ -220,7 +222,7 @@ func TestCheckFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := file + ": line 16: unsupported command user\n" + file + ": line 17: unsupported command sshkey"
-	if err := CheckFile(file); err == nil || err.Error() != want {
+	if err := CheckFile(file); err == nil || hints.Render(err) != want {
 		t.Errorf("%v, want %s", err, want)
 	}
 	if err := CheckFile("/dev/zero"); err == nil || !strings.Contains(err.Error(), "/dev/zero: larger than") {
@@ -237,12 +239,12 @@ func TestCheckLimits(t *testing.T) {
 		text := string(render(config(t, id), someDigest))
 		kind := Installer(find(t, id))
 		text += strings.Repeat(comment, maxSize[kind]/len(comment))
-		if err := Check("x", []byte(text)); err == nil || !strings.Contains(err.Error(), "the "+kind+" is ") {
+		if err := Check("x", []byte(text)); err == nil || !strings.Contains(hints.Render(err), "the "+kind+" is ") {
 			t.Errorf("%s: %.200v", id, err)
 		}
 	}
 	err := CheckKickstart([]byte(strings.Repeat("user --name=x\n", 1000)))
-	if lines := strings.Count(err.Error(), "\n") + 1; lines != maxErrors+1 || !strings.HasSuffix(err.Error(), "more errors") {
+	if lines := strings.Count(hints.Render(err), "\n") + 1; lines != maxErrors+1 || !strings.HasSuffix(hints.Render(err), "more errors") {
 		t.Errorf("%d lines: %.200v", lines, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -59,7 +60,7 @@ func TestUseNodeConfig(t *testing.T) {
 			}
 			notices, err := machine.UseNodeConfig(from, profile)
 			if c.refusal != "" {
-				if err == nil || !strings.Contains(err.Error(), c.refusal) {
+				if err == nil || !strings.Contains(hints.Render(err), c.refusal) {
 					t.Errorf("%v, want %q", err, c.refusal)
 				}
 				return

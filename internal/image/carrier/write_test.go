@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/image"
@@ -72,7 +73,7 @@ func TestMistakesAreNamedAndNothingIsWritten(t *testing.T) {
 			test.config(&c)
 		}
 		_, err := Write(t.Context(), c)
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "secret@") {
+		if err == nil || !strings.Contains(hints.Render(err), test.want) || strings.Contains(hints.Render(err), "secret@") {
 			t.Errorf("got %v, want %q", err, test.want)
 		}
 		if _, err := os.Stat(c.Output); !errors.Is(err, fs.ErrNotExist) {

@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestOnlyTheMirrorSeesItsPassword(t *testing.T) {
@@ -20,7 +22,7 @@ func TestOnlyTheMirrorSeesItsPassword(t *testing.T) {
 	address := strings.Replace(mirror.URL, "//", "//me:PLANTED@", 1)
 	for suffix, want := range map[string]string{"": "no version in", "?a": "without query", "/%": "not a valid URL"} {
 		_, err := Resolve(t.Context(), Request{Product: "vault", Version: "~> 2.0", Mirror: address + suffix, CACertificates: ca, Cache: t.TempDir()})
-		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "PLANTED") {
+		if text := hints.Render(err); !strings.Contains(text, want) || strings.Contains(text, "PLANTED") {
 			t.Errorf("got %q, want %q and no password", text, want)
 		}
 	}

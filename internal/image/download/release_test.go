@@ -15,6 +15,8 @@ import (
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestResolve(t *testing.T) {
@@ -209,7 +211,7 @@ func TestRefusals(t *testing.T) {
 			r := m.request(t, "1.21.1")
 			tt.change(t, m, &r)
 			got, err := Resolve(t.Context(), r)
-			message, _, _ := strings.Cut(fmt.Sprint(err), "\n  hint: ")
+			message, _, _ := strings.Cut(hints.Render(err), "\n  hint: ")
 			if !strings.Contains(message, tt.says) || strings.Contains(message, "\n") {
 				t.Errorf("got %+v, %v; want one line that says %q", got, err, tt.says)
 			}

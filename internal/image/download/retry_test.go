@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -148,7 +149,7 @@ func TestLastFailureGetsItsOwnAdvice(t *testing.T) {
 		m.handle("/index.json", c.fail)
 		_, err := Resolve(t.Context(), m.request(t, "~> 1.21.0"))
 		isTransfer := errors.As(err, new(TransferError))
-		if !strings.Contains(fmt.Sprint(err), want) || len(*pauses) != c.pauses || isTransfer == errors.Is(err, errNotFound) {
+		if !strings.Contains(hints.Render(err), want) || len(*pauses) != c.pauses || isTransfer == errors.Is(err, errNotFound) {
 			t.Errorf("got %v after the pauses %v, want %q", err, *pauses, want)
 		}
 	}
@@ -166,7 +167,7 @@ func TestErrorsNameTheProxyOnce(t *testing.T) {
 	} {
 		proxytest.SetEnvironment(t, "HTTPS_PROXY="+through.String())
 		_, err := Resolve(t.Context(), r)
-		got := fmt.Sprint(err)
+		got := hints.Render(err)
 		if !strings.Contains(got, want) || strings.Count(got, through.Host) != 1 || strings.Contains(got, proxytest.Password) || len(*pauses) > 0 {
 			t.Errorf("got %q after the pauses %v, want %q", got, *pauses, want)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
@@ -48,7 +49,7 @@ func Spec(t testing.TB) image.Spec {
 // Bake bakes an image. It requires the host tools of a bake.
 func Bake(t testing.TB, spec image.Spec) image.Result {
 	t.Helper()
-	a, err := image.New(spec, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	a, err := image.New(spec, slog.New(hints.NewTextHandler(t.Output(), nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

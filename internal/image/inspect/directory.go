@@ -58,7 +58,7 @@ func (in *inspector) directory(ctx context.Context, dir string) error {
 	}
 	m, err := parseManifest(text)
 	if err != nil {
-		in.add("manifest", Fail, manifestName, "%v", err)
+		in.add("manifest", Fail, manifestName, "%w", err)
 		return nil
 	}
 	if m.Schema == netboot.Schema {
@@ -167,14 +167,14 @@ func (in *inspector) manifestFiles(ctx context.Context, dir string, m manifest) 
 		})
 	}
 	if err := group.Wait(); err != nil {
-		in.add("manifest", Unknown, manifestName, "%v", err)
+		in.add("manifest", Unknown, manifestName, "%w", err)
 		return
 	}
 	bad := false
 	for i, err := range problems {
 		if err != nil {
 			bad = true
-			in.add("manifest", Fail, want[i].Name, "%v", err)
+			in.add("manifest", Fail, want[i].Name, "%w", err)
 		}
 	}
 	if !bad {
@@ -218,7 +218,7 @@ func (in *inspector) beside(dir string) {
 			}
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			in.add("measurements", Fail, measure.FileName, "%v", err)
+			in.add("measurements", Fail, measure.FileName, "%w", err)
 		}
 	}
 	if len(in.options.Certificates) > 0 {
@@ -235,7 +235,7 @@ func (in *inspector) beside(dir string) {
 		}
 	}
 	if err != nil {
-		in.add("enrolment-bundle", Fail, enrolled, "%v", err)
+		in.add("enrolment-bundle", Fail, enrolled, "%w", err)
 	}
 }
 
@@ -254,13 +254,13 @@ func (in *inspector) formats(ctx context.Context, dir string, m manifest) {
 		}
 		d, err := disk.Open(filepath.Join(dir, filepath.FromSlash(f.Name)))
 		if err != nil {
-			in.add("formats", Fail, f.Name, "%v", err)
+			in.add("formats", Fail, f.Name, "%w", err)
 			continue
 		}
 		at, differs, err := difference(ctx, first, d)
 		switch {
 		case err != nil:
-			in.add("formats", Fail, f.Name, "%v", err)
+			in.add("formats", Fail, f.Name, "%w", err)
 		case differs:
 			in.add("formats", Fail, f.Name, "the disk differs from %[2]s at byte %[1]d", at, m.Files[0].Name)
 		default:
@@ -276,7 +276,7 @@ func (in *inspector) bundle(ctx context.Context, dir, prefix string) error {
 	m, err := netboot.Verify(ctx, os.DirFS(dir))
 	if err != nil {
 		in.Image.Format = "netboot"
-		in.add("netboot", Fail, "", "%v", err)
+		in.add("netboot", Fail, "", "%w", err)
 		return ctx.Err()
 	}
 	in.expected = append(in.expected, Expected{prefix + netboot.ManifestName, m.RootHash})

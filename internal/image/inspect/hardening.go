@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -25,7 +26,7 @@ func (in *inspector) hardening(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		in.add("baseline", Unknown, in.root.name, "%s: %v", baseline.Path, err).Hint = "inspect the image with the imagebuild of the version that baked it"
+		in.add("baseline", Unknown, in.root.name, "%s: %s", baseline.Path, hints.Render(err)).Hint = "inspect the image with the imagebuild of the version that baked it"
 		return
 	}
 	in.add("baseline", Pass, in.root.name, "%s on %s, %d controls, SHA-256 %s", b.Profile.Server, b.Profile.Platform, len(b.Controls), sum)
@@ -44,7 +45,7 @@ func (in *inspector) hardening(ctx context.Context) {
 			}
 			got := o.Got
 			if o.Err != nil {
-				got = o.Err.Error()
+				got = hints.Render(o.Err)
 			}
 			h.Failed = append(h.Failed, Finding{c.Control.ID, string(c.Control.Severity), c.Outcome.String(), o.Source, o.Want, got})
 		}
@@ -84,12 +85,12 @@ func (in *inspector) baselineSignature() {
 	}
 	content, err := in.readFile(strings.TrimPrefix(baseline.Path, "/"))
 	if err := errors.Join(errSigned, errKey, err); err != nil {
-		in.add("baseline-signature", Fail, in.root.name, "the signature and its key must both be there: %v", err)
+		in.add("baseline-signature", Fail, in.root.name, "the signature and its key must both be there: %w", err)
 		return
 	}
 	fingerprint, err := baseline.VerifySignature(content, signed, key)
 	if err != nil {
-		in.add("baseline-signature", Fail, in.root.name, "%v", err)
+		in.add("baseline-signature", Fail, in.root.name, "%w", err)
 		return
 	}
 	in.add("baseline-signature", Pass, in.root.name, "signed by the key in the root, %s", fingerprint)

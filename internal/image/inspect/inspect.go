@@ -97,7 +97,7 @@ func (in *inspector) file(ctx context.Context, name string) error {
 		if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		in.add("image", Fail, "", "%v", err)
+		in.add("image", Fail, "", "%w", err)
 		return nil
 	}
 	in.closers = append(in.closers, d)

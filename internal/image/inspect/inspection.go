@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/image/leaks"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -206,14 +207,15 @@ type Finding struct {
 
 // add adds the result of a check.
 func (i *Inspection) add(id string, v Verdict, where, message string, args ...any) *Check {
-	i.Checks = append(i.Checks, Check{ID: id, Verdict: v, Where: where, Message: fmt.Sprintf(message, args...)})
+	err := fmt.Errorf(message, args...)
+	i.Checks = append(i.Checks, Check{ID: id, Verdict: v, Where: where, Message: err.Error(), Hint: hints.Of(err)})
 	return &i.Checks[len(i.Checks)-1]
 }
 
 // result adds a failure with the text of err, or a pass with the message.
 func (i *Inspection) result(id, where string, err error, message string, args ...any) {
 	if err != nil {
-		i.add(id, Fail, where, "%v", err)
+		i.add(id, Fail, where, "%w", err)
 		return
 	}
 	i.add(id, Pass, where, message, args...)

@@ -29,7 +29,7 @@ func (in *inspector) rootOf(k *kernel, name string) {
 		in.add("netboot-root", Unknown, k.Path, "the disk image %s, which it installs, is not beside it", disk).Hint =
 			"inspect the whole bundle"
 	case err != nil:
-		in.add("netboot-root", Fail, k.Path, "%s: %v", disk, err)
+		in.add("netboot-root", Fail, k.Path, "%s: %w", disk, err)
 	}
 }
 

@@ -35,7 +35,7 @@ const maxText = 256 << 10
 func (in *inspector) kernel(name string, file *io.SectionReader) {
 	k := &kernel{Kernel: Kernel{Path: name, Size: file.Size()}, file: file, text: map[string]string{}}
 	if err := k.read(); err != nil {
-		in.add("kernel", Fail, name, "%v", err)
+		in.add("kernel", Fail, name, "%w", err)
 		return
 	}
 	in.kernels = append(in.kernels, k)
@@ -101,7 +101,7 @@ func (in *inspector) signature(k *kernel) {
 		in.add("kernel-signature", Absent, k.Path, "not signed")
 		return
 	case err != nil:
-		in.add("kernel-signature", Fail, k.Path, "%v", err)
+		in.add("kernel-signature", Fail, k.Path, "%w", err)
 		return
 	}
 	trusted := false
@@ -195,7 +195,7 @@ func (in *inspector) kernelsMatchRoot() {
 		text, err := io.ReadAll(io.LimitReader(in.tree.Reader(release), maxText))
 		switch {
 		case err != nil:
-			in.add("kernel-root", Fail, k.Path, "cannot compare with the root: %v", err)
+			in.add("kernel-root", Fail, k.Path, "cannot compare with the root: %w", err)
 			continue
 		case strings.TrimSpace(string(text)) != strings.TrimSpace(k.text[".osrel"]):
 			in.add("kernel-root", Fail, k.Path, "the kernel is from %s, but the root is %s", osName(k.text[".osrel"]), osName(string(text)))

@@ -12,7 +12,7 @@ func (in *inspector) leaks(ctx context.Context) {
 	found, err := leaks.Scan(ctx, in.tree, in.options.AllowedLeaks)
 	in.Root.Leaks = found
 	if err != nil {
-		in.add("leaks", Unknown, in.root.name, "the scan is incomplete: %v", err)
+		in.add("leaks", Unknown, in.root.name, "the scan is incomplete: %w", err)
 	}
 	for _, f := range found {
 		in.add("leaks", Fail, in.root.name, "%v", f).Hint = f.Fix

@@ -22,7 +22,7 @@ func (in *inspector) embeddedRoot(k *kernel) {
 		return
 	}
 	if err != nil {
-		in.add("netboot-root", Fail, k.Path, "cannot read the cpio archive with the root: %v", err)
+		in.add("netboot-root", Fail, k.Path, "cannot read the cpio archive with the root: %w", err)
 		return
 	}
 	for name, d := range map[string]**device{netbootRoot: &in.root, netbootHashes: &in.hashes} {

@@ -33,7 +33,7 @@ func (in *inspector) sboms() {
 			s, err = sbom.Read(text)
 		}
 		if err != nil {
-			in.add("sbom", Fail, in.root.name, "%s: %v", full, err)
+			in.add("sbom", Fail, in.root.name, "%s: %w", full, err)
 			continue
 		}
 		in.Root.SBOMs = append(in.Root.SBOMs, SBOM{full, s.Format, s.ID, len(s.Components)})

@@ -73,7 +73,7 @@ func (in *inspector) idleSlot(dev *device) {
 	}
 	switch at, found, err := dev.nonZero(0, dev.Size()); {
 	case err != nil:
-		in.add("idle-slot", Fail, dev.name, "%v", err)
+		in.add("idle-slot", Fail, dev.name, "%w", err)
 	case found:
 		in.add("idle-slot", Fail, dev.place(at), "data in the second slot, which a bake leaves empty")
 	default:

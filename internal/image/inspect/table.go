@@ -42,7 +42,7 @@ const labelPrefix = "strongroom-"
 func (in *inspector) disk(ctx context.Context, d *disk.Disk) {
 	t, err := gpt.Read(d, d.Size)
 	if err != nil {
-		in.add("partition-table", Unknown, "", "%v; content at the start of the disk: %s", err, probe(io.NewSectionReader(d, 0, d.Size)))
+		in.add("partition-table", Unknown, "", "%w; content at the start of the disk: %s", err, probe(io.NewSectionReader(d, 0, d.Size)))
 		return
 	}
 	in.result("partition-table-primary", "", t.PrimaryErr, "the checksums match")
@@ -126,7 +126,7 @@ func (in *inspector) unallocated(ctx context.Context, d *disk.Disk, t *gpt.Table
 		if r.start > at {
 			found, bad, err := nonZero(d, at, r.start)
 			if err != nil {
-				in.add("unallocated", Fail, "", "%v", err)
+				in.add("unallocated", Fail, "", "%w", err)
 				return
 			}
 			if bad {
@@ -146,12 +146,12 @@ func (in *inspector) unallocated(ctx context.Context, d *disk.Disk, t *gpt.Table
 func (in *inspector) esp(dev *device, p *Partition, bootPath string) {
 	f, err := fat.Read(dev, dev.Size())
 	if err != nil {
-		in.add("esp", Fail, dev.name, "%v", err)
+		in.add("esp", Fail, dev.name, "%w", err)
 		return
 	}
 	findings, err := f.Verify(dev.nonZero)
 	if err != nil {
-		in.add("esp", Fail, dev.name, "%v", err)
+		in.add("esp", Fail, dev.name, "%w", err)
 		return
 	}
 	bad := 0
@@ -169,7 +169,7 @@ func (in *inspector) esp(dev *device, p *Partition, bootPath string) {
 	for _, file := range f.Files {
 		sum, err := sumOf(file.Reader())
 		if err != nil {
-			in.add("esp", Fail, dev.name, "cannot read /%s: %v", file.Path, err)
+			in.add("esp", Fail, dev.name, "cannot read /%s: %w", file.Path, err)
 			continue
 		}
 		p.Files = append(p.Files, File{file.Path, file.Size, sum})

@@ -29,7 +29,7 @@ func (in *inspector) rootFileSystem(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		in.add("root", Fail, in.root.name, "%v", err)
+		in.add("root", Fail, in.root.name, "%w", err)
 		return
 	}
 	in.tree = f
@@ -206,7 +206,7 @@ func (in *inspector) packages() {
 	}
 	list, err := readStatus(in.tree.Reader(n))
 	if err != nil {
-		in.add("packages", Fail, in.root.name, "%s: %v", dpkgStatus, err)
+		in.add("packages", Fail, in.root.name, "%s: %w", dpkgStatus, err)
 		return
 	}
 	in.Root.Packages, in.Root.PackagesBy = list, dpkgStatus

@@ -26,10 +26,10 @@ func (in *inspector) verity(ctx context.Context) {
 	}
 	s, err := verity.ReadSuperblock(in.hashes)
 	if errors.Is(err, verity.ErrNone) {
-		in.noTree("%s: %v", in.hashes.name, err)
+		in.noTree("%s: %w", in.hashes.name, err)
 		return
 	} else if err != nil {
-		in.add("verity-tree", Fail, in.hashes.name, "%v", err)
+		in.add("verity-tree", Fail, in.hashes.name, "%w", err)
 		return
 	}
 	for _, fits := range []struct {
@@ -44,7 +44,7 @@ func (in *inspector) verity(ctx context.Context) {
 	}
 	r, err := verity.Verify(ctx, in.root, in.hashes, s)
 	if err != nil {
-		in.add("verity-tree", Fail, in.hashes.name, "%v", err)
+		in.add("verity-tree", Fail, in.hashes.name, "%w", err)
 		return
 	}
 	in.Verity = &Verity{
@@ -85,7 +85,7 @@ func (in *inspector) covered(s verity.Superblock) {
 		at, found, err := part.d.nonZero(part.size, part.d.Size())
 		switch {
 		case err != nil:
-			in.add(part.id, Fail, part.d.name, "%v", err)
+			in.add(part.id, Fail, part.d.name, "%w", err)
 		case found && in.ours:
 			in.add(part.id, Fail, part.d.place(at), "data after the end of what the hash tree protects")
 		}

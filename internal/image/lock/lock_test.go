@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func hexDigest(c string) string { return strings.Repeat(c, 64) }
@@ -103,13 +105,13 @@ func TestParseRefuses(t *testing.T) {
 	} {
 		f := good()
 		c.change(&f)
-		if _, err := Parse(f.Bytes()); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := Parse(f.Bytes()); err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
 	f := good()
 	f.Epoch, f.Distribution = -1, ""
-	if _, err := Parse(f.Bytes()); err == nil || len(strings.Split(err.Error(), "\n")) != 2 {
+	if _, err := Parse(f.Bytes()); err == nil || len(strings.Split(hints.Render(err), "\n")) != 2 {
 		t.Errorf("two mistakes are reported as %v", err)
 	}
 	text := string(good().Bytes())

@@ -28,6 +28,7 @@ import (
 
 	"github.com/cavaliergopher/cpio"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
@@ -306,7 +307,7 @@ func TestReadSigner(t *testing.T) {
 	for _, file := range []string{"locked.pem", "chain.pem", "missing.pem"} {
 		if _, err := netboot.ReadSigner(filepath.Join(dir, file), filepath.Join(dir, "chain.pem")); err == nil {
 			t.Errorf("%s is taken for a key", file)
-		} else if strings.Contains(err.Error(), "BEGIN") {
+		} else if strings.Contains(hints.Render(err), "BEGIN") {
 			t.Errorf("the error shows the file: %v", err)
 		}
 	}

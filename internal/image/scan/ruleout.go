@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/scan/feed"
 )
 
@@ -49,7 +50,7 @@ func (s *subject) ruleOut(ctx context.Context, r *Report, cveList string) error 
 		if damaged && cveList != "" {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		r.notice("fewer findings are ruled out without the image's disk: %v", err)
+		r.notice("fewer findings are ruled out without the image's disk: %v", hints.Render(err))
 	}
 	r.ruleOutUnlinked(tree)
 	if cveList == "" {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/strongroom/strongroom/internal/base/buildinfo"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/image/scan/feed"
 )
@@ -30,7 +31,7 @@ func (r *Report) ruleOutUnlinked(tree fs.FS) {
 		if _, tried := programs[program]; !tried && tree != nil {
 			packages, err := readLinked(tree, program)
 			if err != nil {
-				r.notice("every package of the modules in %s counts as linked: %v", program, err)
+				r.notice("every package of the modules in %s counts as linked: %v", program, hints.Render(err))
 			}
 			programs[program] = packages
 		}

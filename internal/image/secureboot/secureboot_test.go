@@ -19,6 +19,7 @@ import (
 	"github.com/foxboron/go-uefi/authenticode"
 	"github.com/foxboron/go-uefi/efi/signature"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure/measuretest"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
@@ -195,7 +196,7 @@ func TestParseCertificate(t *testing.T) {
 		"a key":   {string(secureboottest.KeyPEM(t, key)), "no certificate"},
 		"two":     {string(text) + string(text), "more than one"},
 	} {
-		if _, err := secureboot.ParseCertificate([]byte(tt.text)); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if _, err := secureboot.ParseCertificate([]byte(tt.text)); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want an error that says %q", name, err, tt.says)
 		}
 	}

@@ -91,13 +91,13 @@ func VerifyText(ctx context.Context, dir string, text []byte, o Options) (*Resul
 	v := &verification{ctx: ctx, dir: dir, result: &Result{Schema: Schema}}
 	e, err := Parse(text)
 	if err != nil {
-		v.add("statement", Fail, err.Error())
+		v.add("statement", Fail, hints.Render(err))
 		return v.finish(), nil
 	}
 	v.s = e.Statement
 	key, err := e.Verify(ctx, o.Keys...)
 	if err != nil {
-		v.add("signature", Fail, err.Error()) // nothing else in the statement can be trusted
+		v.add("signature", Fail, hints.Render(err)) // nothing else in the statement can be trusted
 		return v.finish(), nil
 	}
 	v.add("signature", Pass, "signed with key "+key)
@@ -190,7 +190,7 @@ func (v *verification) files() {
 	}
 	names, err := list(v.dir)
 	if err != nil {
-		v.add("directory", Unknown, err.Error())
+		v.add("directory", Unknown, hints.Render(err))
 		return
 	}
 	for _, name := range names {
@@ -208,7 +208,7 @@ func (v *verification) file(want Subject) {
 		v.add(name, Fail, "missing file")
 		return
 	case err != nil:
-		v.add(name, Unknown, err.Error())
+		v.add(name, Unknown, hints.Render(err))
 		return
 	case info.Mode().IsRegular() && info.Size() < want.Size:
 		v.add(name, Fail, fmt.Sprintf("truncated: size is %d bytes, want %d", info.Size(), want.Size))
@@ -220,7 +220,7 @@ func (v *verification) file(want Subject) {
 	got, err := readSubject(v.ctx, v.dir, want.Name)
 	switch {
 	case err != nil:
-		v.add(name, Unknown, err.Error())
+		v.add(name, Unknown, hints.Render(err))
 	case got.SHA256 != want.SHA256:
 		v.add(name, Fail, "changed: SHA-256 is "+got.SHA256+", want "+want.SHA256)
 	default:
@@ -244,7 +244,7 @@ func (d *differs) compare(what, got, want string) {
 func (v *verification) manifest() {
 	m, err := readManifest(v.dir)
 	if err != nil {
-		v.add("image", Unknown, err.Error())
+		v.add("image", Unknown, hints.Render(err))
 		return
 	}
 	p := v.s.Predicate
@@ -290,13 +290,13 @@ func (v *verification) lock(got *Lock) {
 func (v *verification) report() {
 	f, err := os.Open(filepath.Join(v.dir, ReportName))
 	if err != nil {
-		v.add("report", Unknown, err.Error())
+		v.add("report", Unknown, hints.Render(err))
 		return
 	}
 	defer f.Close()
 	document, err := report.ReadJSON(f)
 	if err != nil {
-		v.add("report", Fail, err.Error())
+		v.add("report", Fail, hints.Render(err))
 		return
 	}
 	var wrong differs
@@ -332,12 +332,12 @@ func (v *verification) sboms() {
 		wrong.compare("SHA-256", v.subject(name), want)
 		content, err := text.ReadFileUpTo(filepath.Join(v.dir, filepath.FromSlash(name)), maxSBOM)
 		if err != nil {
-			v.add("sbom "+name, Unknown, err.Error())
+			v.add("sbom "+name, Unknown, hints.Render(err))
 			continue
 		}
 		summary, err := sbom.Read(content)
 		if err != nil {
-			wrong = append(wrong, err.Error())
+			wrong = append(wrong, hints.Render(err))
 		} else {
 			wrong.compare("image", summary.Name+" "+summary.Version, v.s.Predicate.Name+" "+v.s.Predicate.Version)
 		}
@@ -358,12 +358,12 @@ func (v *verification) sboms() {
 func (v *verification) measurements() {
 	content, err := text.ReadFile(filepath.Join(v.dir, measure.FileName))
 	if err != nil {
-		v.add("measurements", Unknown, err.Error())
+		v.add("measurements", Unknown, hints.Render(err))
 		return
 	}
 	got, err := measure.Parse(content)
 	if err != nil {
-		v.add("measurements", Fail, err.Error())
+		v.add("measurements", Fail, hints.Render(err))
 		return
 	}
 	want := v.s.Predicate.Measurements

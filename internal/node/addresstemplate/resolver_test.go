@@ -9,6 +9,7 @@ import (
 
 	sockaddr "github.com/hashicorp/go-sockaddr"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
 )
 
@@ -74,7 +75,7 @@ func TestResolve(t *testing.T) {
 			}}
 			got, err := r.Resolve(c.template)
 			if c.fails != "" {
-				if err == nil || !strings.Contains(err.Error(), c.fails) {
+				if err == nil || !strings.Contains(hints.Render(err), c.fails) {
 					t.Errorf("got %q and error %v, want an error with %q", got, err, c.fails)
 				}
 				return

@@ -102,7 +102,7 @@ func isClientOf(now time.Time, chain, cas []byte) bool {
 // certificate has to replace one that expires.
 func warnClients(ctx context.Context, log *slog.Logger, now time.Time, config *node.Config, in inputs) {
 	warn := func(what string, err error) {
-		message, hint := hints.Split(err.Error())
+		message, hint := hints.Line(err), hints.Of(err)
 		log.WarnContext(ctx, what, "error", message, "hint", hint)
 	}
 	if err := checkClient(now, in.material.Cert, in.material.CA); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -63,7 +64,7 @@ func TestClientCertificateOfSeal(t *testing.T) {
 		put(t, o.Credentials, "strongroom.seal.client.crt", string(cert))
 		put(t, o.Credentials, "strongroom.seal.client.key", string(c.key))
 		_, err := configure.Run(t.Context(), o)
-		if (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) || !strings.Contains(log.String(), c.warns) {
+		if (err == nil) != (c.fails == "") || err != nil && !strings.Contains(hints.Render(err), c.fails) || !strings.Contains(log.String(), c.warns) {
 			t.Errorf("%s: %v\n%s", name, err, log)
 		}
 	}

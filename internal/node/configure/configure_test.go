@@ -256,7 +256,7 @@ func TestRunRefuses(t *testing.T) {
 				c.edit(&o)
 			}
 			_, err := configure.Run(context.Background(), o)
-			if err == nil || !strings.Contains(err.Error(), c.want) {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("got error %v, want one with %q", err, c.want)
 			}
 			if opened := fw.elements("monitoring4") == 1; opened != c.opened {
@@ -324,7 +324,7 @@ func TestHintForATemplateNamesAnInterfaceOfTheNodeAndWorksAsItStands(t *testing.
 		}, nil
 	}}.Resolve
 	_, err := configure.Run(t.Context(), o)
-	_, hint := hints.Split(fmt.Sprint(err))
+	hint := hints.Of(err)
 	template := regexp.MustCompile(`{{.*}}`).FindString(hint)
 	if !strings.Contains(template, "enp0s1") || strings.Contains(template, `"`) {
 		t.Errorf("got %v", err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -58,7 +59,7 @@ func (m *operated) change(r credential.Request) {
 func (m *operated) expectRefusal(r credential.Request, reason string) {
 	m.t.Helper()
 	trial, err := m.send(nil, r)
-	if !strings.Contains(fmt.Sprint(err), reason) {
+	if !strings.Contains(hints.Render(err), reason) {
 		m.t.Errorf("got %v, want %q", err, reason)
 	}
 	m.revert(trial)
@@ -231,7 +232,7 @@ func TestLockedStoreKeepsTheServerDownAndTheAPIUp(t *testing.T) {
 	must.NoError(t, store.Unlock(partition))
 	next := certtest.NewCA(t, certtest.Today()).PEM
 	m.change(credential.Request{Values: credential.Values{node.CredentialToken: []byte("new"), node.CredentialOperatorCA: next}})
-	if err := m.boot(); !strings.Contains(fmt.Sprint(err), "partitions are locked") {
+	if err := m.boot(); !strings.Contains(hints.Render(err), "partitions are locked") {
 		t.Errorf("got %v", err)
 	}
 	if api, _, _ := m.api(); api.CA != string(next) {

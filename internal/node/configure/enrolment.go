@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node"
@@ -37,6 +38,7 @@ type Enrolment struct {
 	Current  []byte   `json:"current"`  // the chain in PEM; nil: the node waits for one
 	Request  []byte   `json:"request"`  // in DER; nil: the node cannot keep a key
 	Problem  string   `json:"problem"`  // why there is no new certificate, or no request
+	Hint     string   `json:"hint,omitempty"`
 }
 
 // ReadEnrolment returns nil if the node has another issuer, or if configure has not got far enough.
@@ -68,7 +70,7 @@ func (s keyringStore) enrolment(ctx context.Context, config *node.Config, own ad
 		e.Unlisted = ring.Unlisted(current, e.Names)
 	}
 	if problem := errors.Join(err, in.materialErr, in.notRenewed); problem != nil {
-		e.Problem = problem.Error()
+		e.Problem, e.Hint = problem.Error(), hints.Of(problem)
 	}
 	return e
 }

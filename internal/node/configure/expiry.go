@@ -133,8 +133,7 @@ func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.
 	case errors.Is(err, errNotAskedYet):
 		return []expiry.Entry{e.NoExpiry(notAskedYet)}
 	case err != nil:
-		reason, _ := hints.Split(err.Error())
-		return e.Unreadable(l.last, reason, l.now())
+		return e.Unreadable(l.last, hints.Line(err), l.now())
 	case key.kind == expiry.Certificate:
 		return e.Chain(certs, l.clusterCAs, l.chain)
 	case u.Key == "tls.ca":

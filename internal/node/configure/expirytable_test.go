@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
@@ -19,7 +20,7 @@ func referenceKeys(s hclfile.Schema, prefix string) (keys []string) {
 		if k.Format == nil {
 			continue
 		}
-		if _, err := k.Format(k.Name, "x"); err != nil && strings.Contains(err.Error(), "is not a reference") {
+		if _, err := k.Format(k.Name, "x"); err != nil && strings.Contains(hints.Render(err), "is not a reference") {
 			keys = append(keys, prefix+k.Name)
 		}
 	}

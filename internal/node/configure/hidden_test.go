@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -84,7 +85,7 @@ func TestClientsReachOnlyAnInitialisedServer(t *testing.T) {
 func TestANodeWithoutAJoinBlockCannotBeHiddenFromItsOperators(t *testing.T) {
 	text := strings.Replace(config, "firewall {", "firewall {\n# strongroom: hide_uninitialised", 1)
 	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), text, "node.example"))
-	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "requires a join block") {
+	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "requires a join block") {
 		t.Errorf("got %v", err)
 	}
 }

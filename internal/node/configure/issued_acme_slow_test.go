@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -78,7 +79,7 @@ func TestACMEAuthorityThatWaitsForAClosedPortGetsTheHintForThatPort(t *testing.T
 	}
 	a := &validatingInRequest{validate: func() bool { <-t.Context().Done(); return false }}
 	err := a.order(t, 8*time.Second)
-	if err == nil || !strings.Contains(err.Error(), "firewall.acme_servers") || strings.Contains(err.Error(), "egress") {
+	if err == nil || !strings.Contains(hints.Render(err), "firewall.acme_servers") || strings.Contains(hints.Render(err), "egress") {
 		t.Errorf("got %v, want the hint for firewall.acme_servers", err)
 	}
 }
@@ -89,7 +90,7 @@ func TestACMEValidationMayTakeLongerThanARequest(t *testing.T) {
 		return
 	}
 	a := &validatingInRequest{validate: func() bool { time.Sleep(11 * time.Second); return true }}
-	if err := a.order(t, time.Minute); err == nil || !strings.Contains(err.Error(), "all names were validated") {
+	if err := a.order(t, time.Minute); err == nil || !strings.Contains(hints.Render(err), "all names were validated") {
 		t.Errorf("got %v, want that the node asks for its certificate", err)
 	}
 }

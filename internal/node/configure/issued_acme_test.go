@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
@@ -136,7 +137,7 @@ func TestACMERefuses(t *testing.T) {
 	t.Run("no headers", func(t *testing.T) {
 		a.allowHeaders(t, "Link")
 		defer a.allowHeaders(t, "Replay-Nonce", "Location", "Link")
-		if _, err := configure.Run(t.Context(), a.client(t)); err == nil || !strings.Contains(err.Error(), "hint: on Vault and OpenBao, allow the response headers of ACME") {
+		if _, err := configure.Run(t.Context(), a.client(t)); err == nil || !strings.Contains(hints.Render(err), "hint: on Vault and OpenBao, allow the response headers of ACME") {
 			t.Error(err)
 		}
 	})
@@ -167,7 +168,7 @@ func TestACMERefuses(t *testing.T) {
 				t.Fatal("configured")
 			}
 			for _, want := range c.want {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(hints.Render(err), want) {
 					t.Errorf("no %q in: %v", want, err)
 				}
 			}

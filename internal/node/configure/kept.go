@@ -148,8 +148,7 @@ func (f keptFile) ignore(ctx context.Context, why error) error {
 
 // reasonOf returns an error's message without its hints.
 func reasonOf(err error) string {
-	reason, _ := hints.Split(err.Error())
-	return reason
+	return hints.Line(err)
 }
 
 // imageIsOnTrial reads the record of upgrades, because the unit that marks a trial may start after this one.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -123,7 +124,7 @@ func TestKeptFileOfALaterVersionKeepsTheServerDownUntilItIsDiscarded(t *testing.
 // expectServerDown boots the node, and expects only the operator's API to run.
 func (m *operated) expectServerDown(reason string) {
 	m.t.Helper()
-	if err := m.boot(); err == nil || !strings.Contains(err.Error(), reason) {
+	if err := m.boot(); err == nil || !strings.Contains(hints.Render(err), reason) {
 		m.t.Fatalf("the boot ends with %v, want %q", err, reason)
 	}
 	if _, err := os.Stat(m.Root + m.Server.Config); err == nil {

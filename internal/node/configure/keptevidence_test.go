@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -116,7 +117,7 @@ func TestImageOnTrialFailsInsteadOfIgnoringTheKeptFile(t *testing.T) {
 	m.plant(operatedConfig, widened, true, nil)
 	before := read(t, m.Root, node.KeptConfigPath)
 	m.startImageTrial()
-	if err := m.boot(); !strings.Contains(fmt.Sprint(err), "reload --node-config") {
+	if err := m.boot(); !strings.Contains(hints.Render(err), "reload --node-config") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := os.Stat(m.Root + m.Server.Config); err == nil || read(t, m.Root, node.KeptConfigPath) != before {
@@ -203,7 +204,7 @@ func TestReloadRefusesAFileThatTheNextBootWouldIgnore(t *testing.T) {
 	sent := edit(keyless, "operators.crt", "new.crt")
 	terms := m.vouch(m.newAdmin("etc/new.crt"), configsig.Sent, sent)
 	trial, err := m.try(sent, terms)
-	if got := fmt.Sprint(err); !strings.Contains(got, "next boot") || !strings.Contains(got, "unknown authority") {
+	if got := hints.Render(err); !strings.Contains(got, "next boot") || !strings.Contains(got, "unknown authority") {
 		t.Errorf("got %v", err)
 	}
 	m.revert(trial)
@@ -271,7 +272,7 @@ func TestReloadChecksAFileAlthoughTheNodeIsNotConfigured(t *testing.T) {
 			}
 			m.issue(m.cluster, certtest.Today(), "node.example")
 			_, err := m.try(c.file, c.terms)
-			if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			if (err == nil) != (c.want == "") || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})

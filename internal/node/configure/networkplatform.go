@@ -18,8 +18,7 @@ import (
 func (nw network) usePlatform(ctx context.Context, state *netconf.State, source string, data *cloud.Network, unconverted error) {
 	var lost []string
 	if unconverted != nil {
-		reasons, _ := hints.Split(unconverted.Error())
-		lost = strings.Split(reasons, "\n")
+		lost = []string{hints.Line(unconverted)}
 	}
 	if data != nil {
 		adapted := nw.adapt(ctx, data, unconverted == nil)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -128,7 +129,7 @@ func TestNodeID(t *testing.T) {
 			}
 			id, err := configure.Run(t.Context(), o)
 			switch {
-			case c.wantErr == "" && err != nil, c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)):
+			case c.wantErr == "" && err != nil, c.wantErr != "" && (err == nil || !strings.Contains(hints.Render(err), c.wantErr)):
 				t.Errorf("got error %v, want one with %q", err, c.wantErr)
 			case err == nil && id.NodeID != c.id:
 				t.Errorf("the node is %s, want %s", id.NodeID, c.id)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/firewall"
@@ -181,7 +182,7 @@ func TestOperatorBlockIsRefused(t *testing.T) {
 	} {
 		m := newOperated(t)
 		spoil(m)
-		if err := m.boot(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := m.boot(); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		m.expectOff()

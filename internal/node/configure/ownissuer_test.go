@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/keyring"
@@ -116,7 +117,7 @@ func (e *enrollee) uses(want *x509.Certificate) {
 
 func (e *enrollee) fails(err error, want string) {
 	e.t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
+	if err == nil || !strings.Contains(hints.Render(err), want) {
 		e.t.Fatalf("got %v, want %q", err, want)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -163,7 +164,7 @@ func TestRecoveryKeyGoesToAServer(t *testing.T) {
 			o.RootCAs = pool
 			made, err := configure.Recover(t.Context(), o)
 			if c.fails != "" {
-				if err == nil || !strings.Contains(err.Error(), c.fails) {
+				if err == nil || !strings.Contains(hints.Render(err), c.fails) {
 					t.Errorf("%v, want %q", err, c.fails)
 				}
 				if _, err := os.Stat(filepath.Join(o.Root, configure.RecoveryKeyPath)); err == nil {
@@ -207,7 +208,7 @@ func TestRecoverRefuses(t *testing.T) {
 				c.spoil(t, o.Root)
 			}
 			_, err := configure.Recover(t.Context(), o)
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "hint: ") && c.want != "cannot deliver their recovery key" && name != "no such register" {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) || !strings.Contains(hints.Render(err), "hint: ") && c.want != "cannot deliver their recovery key" && name != "no such register" {
 				t.Errorf("%v, want %q and a hint", err, c.want)
 			}
 			if _, err := os.Stat(filepath.Join(o.Root, configure.RecoveryKeyPath)); err == nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -53,7 +54,7 @@ func TestReleases(t *testing.T) {
 			}
 			_, err := configure.Run(context.Background(), o)
 			if c.part != "" {
-				if err == nil || !strings.Contains(err.Error(), c.part) || !strings.Contains(err.Error(), "hint: ") {
+				if err == nil || !strings.Contains(hints.Render(err), c.part) || !strings.Contains(hints.Render(err), "hint: ") {
 					t.Errorf("got %v, want %q and a hint", err, c.part)
 				}
 				return

@@ -28,7 +28,7 @@ func Record(o Options, failure error) {
 	if failure == nil {
 		err = os.Remove(path)
 	} else {
-		err = atomicfile.WriteFile(path, []byte(failure.Error()+"\n"), 0o600)
+		err = atomicfile.WriteFile(path, check.EncodeConfigureFailure(failure), 0o600)
 	}
 	// Without root, or on a host that is not a node, there is no report to inform.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
@@ -65,7 +65,7 @@ func RunAndRecord(ctx context.Context, o Options, extend func(time.Duration) boo
 		if !waits || !extend(roundTimeout) {
 			return id, err
 		}
-		message, hint := hints.Split(err.Error())
+		message, hint := hints.Line(err), hints.Of(err)
 		o.Log.InfoContext(ctx, message, "hint", hint)
 		awaitOrder(ctx, o.Root)
 		if ctx.Err() != nil {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
@@ -261,7 +262,7 @@ func (r *run) reportPostponed(context.Context) error {
 // logCertificateProblems reports those with which the server can start.
 func (r *run) logCertificateProblems(ctx context.Context) error {
 	if problem := errors.Join(r.in.notRenewed, r.in.listenerErr); problem != nil {
-		r.opts.Log.ErrorContext(ctx, problem.Error())
+		r.opts.Log.ErrorContext(ctx, hints.Render(problem))
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -124,10 +125,10 @@ telemetry { basic_auth = { a = "credential:strongroom.metrics.bcrypt" } }`, edit
 			if good := c.edit == nil && !strings.HasPrefix(name, "in "); good != (err == nil) {
 				t.Errorf("configure: %v", err)
 			}
-			output := fmt.Sprintf("%v %+v %v", err, id, log)
+			output := fmt.Sprintf("%v %+v %v", hints.Render(err), id, log)
 			// What is renewed is read again, as far as the node got.
 			done, err := configure.Renew(ctx, o, func(context.Context) error { return nil })
-			output += fmt.Sprintf("%v %+v %v", err, done, log)
+			output += fmt.Sprintf("%v %+v %v", hints.Render(err), done, log)
 			if found := secrets.in([]byte(output)); len(found) > 0 {
 				t.Errorf("%v in the output:\n%s", found, output)
 			}

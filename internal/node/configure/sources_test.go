@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -126,7 +127,7 @@ func TestRunClosesTheFirewallBehindAFailure(t *testing.T) {
 	put(t, o.Root, reference.ConfigServerCAPath, string(certtest.NewCA(t, certtest.Today()).PEM)) // another one
 	put(t, o.Root, "run/systemd/netif/leases/2", "OPTION_224="+hex.EncodeToString([]byte(url))+"\n")
 	_, err := configure.Run(t.Context(), o)
-	if err == nil || !strings.Contains(err.Error(), "untrusted server certificate") || strings.Contains(err.Error(), "hush") {
+	if err == nil || !strings.Contains(err.Error(), "untrusted server certificate") || strings.Contains(hints.Render(err), "hush") {
 		t.Errorf("got error %v", err)
 	}
 	if len(fw.allowed) != 1 || fw.open != 0 || len(fw.sets) != 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -98,7 +99,7 @@ func TestReasonOfAFailedDownloadContainsNoSecret(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "403") {
 		t.Fatalf("got %v, want the server's refusal", err)
 	}
-	if told := err.Error() + read(t, o.Root, node.UnconfiguredPath); strings.Contains(told, "hunter2") {
+	if told := hints.Render(err) + read(t, o.Root, node.UnconfiguredPath); strings.Contains(told, "hunter2") {
 		t.Errorf("the signature leaves the node: %s", told)
 	}
 }

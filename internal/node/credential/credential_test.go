@@ -1,11 +1,11 @@
 package credential_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
@@ -28,7 +28,7 @@ func TestCheckRefusesTheWrongFile(t *testing.T) {
 		{"strongroom.seal.token", []byte("\xff\xfe\r\x00\n\x00"), true},
 	} {
 		err := credential.Request{Values: credential.Values{c.name: c.value}}.Check([]string{c.name})
-		said := fmt.Sprint(err)
+		said := hints.Render(err)
 		if (err != nil) != c.refused || strings.Contains(said, c.name) != c.refused || strings.Contains(said, "SECRET") {
 			t.Errorf("case %d: got %v", i, err)
 		}

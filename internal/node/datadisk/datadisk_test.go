@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 )
 
@@ -155,7 +156,7 @@ func TestCheck(t *testing.T) {
 			if state != c.want || device != "/dev/sda" || (err != nil) != (c.want == datadisk.Foreign) {
 				t.Errorf("state %d of %s, error %v, want %d; wipefs found %q", state, device, err, c.want, signatures)
 			}
-			if err != nil && !mentions(err.Error(), c.reason) {
+			if err != nil && !mentions(hints.Render(err), c.reason) {
 				t.Errorf("the reason is %q, want %q", err, c.reason)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 )
 
@@ -51,7 +52,7 @@ func TestRandomBytesAreEmptyOnlyOnAnEBSVolume(t *testing.T) {
 			if c.refusal == "" && state != datadisk.Empty {
 				t.Errorf("state %d, error %v, want an empty disk", state, err)
 			}
-			if c.refusal != "" && (state != datadisk.Foreign || !strings.Contains(fmt.Sprint(err), c.refusal)) {
+			if c.refusal != "" && (state != datadisk.Foreign || !strings.Contains(hints.Render(err), c.refusal)) {
 				t.Errorf("state %d, error %v, want a refusal with %q", state, err, c.refusal)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 )
 
@@ -68,7 +69,7 @@ func TestCheckInstall(t *testing.T) {
 			if state != c.want || device != "/dev/sda" || (err != nil) != (c.want == datadisk.Foreign) {
 				t.Errorf("state %d of %s, error %v, want %d; wipefs found %q", state, device, err, c.want, signatures)
 			}
-			if err != nil && !strings.Contains(err.Error(), c.reason) {
+			if err != nil && !strings.Contains(hints.Render(err), c.reason) {
 				t.Errorf("the reason is %q, want %q", err, c.reason)
 			}
 			if _, _, err := datadisk.CheckInstall(m.root, selector(t, "id:ata-ours"), []byte(signatures), hashTree, 4096); (err == nil) != (name == "blocks of 4096 bytes") {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/firewall"
 	"github.com/strongroom/strongroom/internal/node/firewall/firewalltest"
@@ -23,7 +24,7 @@ func TestNftables(t *testing.T) {
 	}
 
 	err = firewall.Nftables{}.Replace(firewall.Sets(node.Firewall{}))
-	if err == nil || !strings.Contains(err.Error(), "nftables.service") {
+	if err == nil || !strings.Contains(hints.Render(err), "nftables.service") {
 		t.Errorf("without the table: %v", err)
 	}
 

@@ -2,6 +2,7 @@ package hclfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -22,8 +23,10 @@ type Error struct {
 	Cause   string // the key elsewhere in the file whose value causes the error, if any: "firewall.egress"
 }
 
-func (e Error) String() string {
-	return hints.Text(fmt.Sprintf("%s:%d: %s", e.File, e.Line, shorten(e.Problem)), shorten(e.Hint))
+func (e Error) String() string { return hints.Render(e.asError()) }
+
+func (e Error) asError() error {
+	return hints.With(fmt.Errorf("%s:%d: %s", e.File, e.Line, shorten(e.Problem)), shorten(e.Hint))
 }
 
 // maxShown and maxProblem keep the first errors on the screen of a serial console.
@@ -42,16 +45,18 @@ func shorten(s string) string {
 // Errors are all mistakes in one file, in the order of its lines.
 type Errors []Error
 
-// Error returns the first errors, and the number of the others.
-func (es Errors) Error() string {
-	var lines []string
+func (es Errors) Error() string { return fmt.Sprint(errors.Join(es.Unwrap()...)) }
+
+// Unwrap returns the first errors, and one with the number of the others.
+func (es Errors) Unwrap() []error {
+	var shown []error
 	for _, e := range es[:min(len(es), maxShown)] {
-		lines = append(lines, e.String())
+		shown = append(shown, e.asError())
 	}
 	if more := len(es) - maxShown; more > 0 {
-		lines = append(lines, fmt.Sprintf("errors not shown: %d", more))
+		shown = append(shown, fmt.Errorf("errors not shown: %d", more))
 	}
-	return strings.Join(lines, "\n")
+	return shown
 }
 
 func (es *Errors) add(at hcl.Range, hint, format string, args ...any) {

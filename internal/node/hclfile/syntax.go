@@ -31,7 +31,7 @@ func parse(name string, src []byte, schema Schema, top *Block) (*hclsyntax.Body,
 	src, err := text.UTF8(withPlainComments(src))
 	if err != nil {
 		at := top.Start()
-		problem, hint := hints.Split(err.Error())
+		problem, hint := hints.Line(err), hints.Of(err)
 		if l, ok := errors.AsType[*text.LineError](err); ok {
 			at.Start.Line, problem = l.Line, l.Problem
 		}

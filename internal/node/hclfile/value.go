@@ -44,7 +44,7 @@ func (d *decoder) list(in *Block, k Key, e hclsyntax.Expression) cty.Value {
 	if len(items) == 0 && k.NonEmpty {
 		hint := "add a value"
 		if _, err := k.Parse(""); err != nil { // its hint says what a value looks like
-			_, hint = hints.Split(err.Error())
+			hint = hints.Of(err)
 		}
 		in.Fail(e.Range(), hint, "%s is empty", k.Name)
 	}
@@ -128,7 +128,7 @@ func (k Key) canonical(in *Block, text string, at hcl.Range) cty.Value {
 		value, err = k.Parse(trimmed) // only now, so that a text that is valid with its spaces keeps them
 	}
 	if err != nil {
-		problem, hint := hints.Split(err.Error())
+		problem, hint := hints.Line(err), hints.Of(err)
 		if k.Type == List && k.several(text) {
 			hint = `write a list, with quotes around each value: ["FIRST", "SECOND"]`
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -31,7 +32,7 @@ func TestCarriedInstallationRefusesFirmwareThatWouldNotBootTheImage(t *testing.T
 			must.NoError(t, os.WriteFile(variable, []byte("\x06\x00\x00\x00"+test.secureBoot), 0o644))
 		}
 		err := install.Carried{Signed: test.signed}.CheckFirmware(root)
-		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(hints.Render(err), test.want) {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // PackedSuffix turns the name of a disk image into that of its compressed copy.
@@ -65,7 +66,7 @@ func (d Download) Fetch(ctx context.Context, take func(io.Reader) error) error {
 		return err
 	}
 	plainErr := d.Fetcher.Stream(ctx, d.Order.URL, d.Roots, d.Order.Image.Size, func(image io.Reader) error {
-		d.Log(fmt.Sprintf("downloading the image without compression: %v", err))
+		d.Log(fmt.Sprintf("downloading the image without compression: %v", hints.Render(err)))
 		return take(image)
 	})
 	if plainErr != nil {

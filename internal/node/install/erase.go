@@ -103,13 +103,13 @@ func (e *eraser) note(sentence string) {
 func (e *eraser) sanitize(ctx context.Context) error {
 	methods, err := e.disk.Sanitizers()
 	if err != nil {
-		e.note("the disk cannot erase itself: " + err.Error())
+		e.note("the disk cannot erase itself: " + hints.Render(err))
 	}
 	for _, m := range methods {
 		e.log("the disk erases itself by " + m.Name)
 		err := e.follow(ctx, m)
 		if errors.Is(err, sanitize.ErrRefused) {
-			e.note(fmt.Sprintf("%s: %v", m.Name, err))
+			e.note(fmt.Sprintf("%s: %v", m.Name, hints.Render(err)))
 			continue
 		}
 		if err != nil {

@@ -64,7 +64,7 @@ func SetUpNetwork(root string, o Order, links []netconf.Link, log func(string)) 
 func chooseNetwork(root string, o Order, links []netconf.Link, log func(string)) *netconf.Network {
 	own, err := networkOfMedium(root, links)
 	if err != nil {
-		log("warning: " + err.Error())
+		log("warning: " + hints.Render(err))
 	}
 	switch {
 	case own != nil:

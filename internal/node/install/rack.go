@@ -175,7 +175,7 @@ func (r *Rack) Run(ctx context.Context, disk Target, state datadisk.State) error
 // Failed tells the server why the installation has stopped, and returns the same error, which may be nil.
 func (r *Rack) Failed(ctx context.Context, err error) error {
 	if err != nil {
-		_, _ = r.send(ctx, StepFailed, err.Error()) // The console shows the error in any case.
+		_, _ = r.send(ctx, StepFailed, hints.Render(err)) // The console shows the error in any case.
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
@@ -20,7 +21,7 @@ func Retry(ctx context.Context, after func(time.Duration) <-chan time.Time, log 
 		if !errors.As(err, &source) || ctx.Err() != nil {
 			return err
 		}
-		log(fmt.Sprintf("%v; retrying in %v", err, turn.Pause))
+		log(fmt.Sprintf("%v; retrying in %v", hints.Render(err), turn.Pause))
 	}
 	return ctx.Err()
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -52,7 +53,7 @@ func TestRetries(t *testing.T) {
 				t.Fatalf("%v after %d retries", err, retries)
 			}
 			for _, want := range append(c.want, "cannot log in to "+server.URL+" at auth/gcp as node: ") {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(hints.Render(err), want) {
 					t.Errorf("no %q in: %v", want, err)
 				}
 			}

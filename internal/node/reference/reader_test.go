@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -56,7 +57,7 @@ func TestMaterialOfTools(t *testing.T) {
 		got, err := reference.Reader{Credentials: nodetest.WriteCredentials(t, saved)}.Material(t.Context(), good.From)
 		switch {
 		case c.fails != "":
-			if err == nil || !strings.Contains(err.Error(), c.fails) || strings.Contains(err.Error(), "PLANTED") {
+			if err == nil || !strings.Contains(hints.Render(err), c.fails) || strings.Contains(hints.Render(err), "PLANTED") {
 				t.Errorf("%s: got %v, want %s", name, err, c.fails)
 			}
 		case err != nil || string(got.CA) != both || string(got.Key.Reveal()) != key:
@@ -135,7 +136,7 @@ func TestReadOverHTTPS(t *testing.T) {
 		if string(got) != c.want || (err == nil) != (c.fails == "") {
 			t.Errorf("%s: got %q, %v", c.path, got, err)
 		}
-		if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(err.Error(), "PLANTED")) {
+		if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
 			t.Errorf("%s: error %q, want one with %q", c.path, err, c.fails)
 		}
 	}
@@ -179,7 +180,7 @@ func TestBcrypt(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := reference.Reader{Root: root}.Bcrypt(t.Context(), "prometheus", "file:/f")
-		if (got == hash) != (fails == "") || err != nil && !strings.Contains(err.Error(), fails) {
+		if (got == hash) != (fails == "") || err != nil && !strings.Contains(hints.Render(err), fails) {
 			t.Errorf("%q: got %q, %v", given, got, err)
 		}
 	}
@@ -222,7 +223,7 @@ func TestSealFile(t *testing.T) {
 			if string(got.Reveal()) != c.want || (err == nil) != (c.fails == "") {
 				t.Errorf("got %q, %v", got.Reveal(), err)
 			}
-			if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(err.Error(), "PLANTED")) {
+			if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
 				t.Errorf("error %q, want one with %q", err, c.fails)
 			}
 		})

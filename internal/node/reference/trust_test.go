@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -25,7 +26,7 @@ func TestServerOfNodeConfigMayServeReferences(t *testing.T) {
 	reader := reference.Reader{Root: t.TempDir(), RootCAs: x509.NewCertPool()}
 	location := reference.Reference(server.URL + "/ca.pem")
 
-	if _, err := reader.Read(t.Context(), location, 100); !strings.Contains(fmt.Sprint(err), "node_config_ca") {
+	if _, err := reader.Read(t.Context(), location, 100); !strings.Contains(hints.Render(err), "node_config_ca") {
 		t.Errorf("without the CA, got %v, want a hint", err)
 	}
 	file := filepath.Join(reader.Root, reference.ConfigServerCAPath)

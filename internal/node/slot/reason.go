@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
@@ -12,7 +13,7 @@ import (
 func (n Node) Reason(reportPath string) string {
 	reason := n.gateReason(reportPath)
 	if failure, err := n.read(check.ConfigureErrorPath); err == nil && len(failure) > 0 {
-		return "the node could not be configured (" + strings.Join(strings.Fields(string(failure)), " ") + "), and " + reason
+		return "the node could not be configured (" + strings.Join(strings.Fields(check.DecodeConfigureFailure(failure).Text), " ") + "), and " + reason
 	}
 	return reason
 }
@@ -26,7 +27,7 @@ func (n Node) gateReason(reportPath string) string {
 	document, err := report.ReadJSON(f)
 	switch {
 	case err != nil:
-		return "the gate's report is unreadable: " + err.Error()
+		return "the gate's report is unreadable: " + hints.Render(err)
 	case len(document.Blocking()) > 0:
 		return "the gate failed: " + document.Blocking().String()
 	case n.awaitsOperator():

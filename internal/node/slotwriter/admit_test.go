@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
@@ -148,7 +149,7 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			disk, state := must.Get(os.ReadFile(m.Disk)), must.Get(os.ReadFile(m.Node.Root+slotstate.Path))
 			others := slotwriter.Insist{Older: !tt.insist.Older, OlderServer: !tt.insist.OlderServer, Retry: !tt.insist.Retry}
 			if tt.want != "" {
-				if err := m.Stage(t.Context(), image.Parts(), others); err == nil || !strings.Contains(err.Error(), tt.want) {
+				if err := m.Stage(t.Context(), image.Parts(), others); err == nil || !strings.Contains(hints.Render(err), tt.want) {
 					t.Fatalf("got %v, want %q", err, tt.want)
 				}
 				if !bytes.Equal(disk, must.Get(os.ReadFile(m.Disk))) || !bytes.Equal(state, must.Get(os.ReadFile(m.Node.Root+slotstate.Path))) {

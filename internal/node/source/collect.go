@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
@@ -123,7 +124,7 @@ func (s *Sources) trust(f found, keys []crypto.PublicKey) (files map[string][]by
 func (s *Sources) combine(keys []crypto.PublicKey) (c collected, credentials map[string][]byte) {
 	seeds, errs := s.readChannels()
 	for _, err := range errs {
-		c.Ignored = append(c.Ignored, err.Error())
+		c.Ignored = append(c.Ignored, hints.Render(err))
 	}
 	credentials = map[string][]byte{}
 	from := map[string]string{}
@@ -134,7 +135,7 @@ func (s *Sources) combine(keys []crypto.PublicKey) (c collected, credentials map
 	for _, f := range seeds {
 		trusted, withheld, err := s.trust(f, keys)
 		if err != nil {
-			c.Ignored = append(c.Ignored, fmt.Sprintf("%s is ignored: %v", f.Source, err))
+			c.Ignored = append(c.Ignored, fmt.Sprintf("%s is ignored: %v", f.Source, hints.Render(err)))
 			continue
 		}
 		c.Secrets.Withheld = append(c.Secrets.Withheld, withheld...)
@@ -148,7 +149,7 @@ func (s *Sources) combine(keys []crypto.PublicKey) (c collected, credentials map
 		d, skipped, configErr := f.config()
 		files, unknown, filesErr := f.credentials()
 		if err := cmp.Or(configErr, filesErr); err != nil {
-			c.Ignored = append(c.Ignored, fmt.Sprintf("%s is ignored: %v", f.Source, err))
+			c.Ignored = append(c.Ignored, fmt.Sprintf("%s is ignored: %v", f.Source, hints.Render(err)))
 			continue
 		}
 		c.Ignored = slices.Concat(c.Ignored, skipped, unknown)
@@ -186,7 +187,7 @@ func (c *collected) chooseNetwork(seeds []found) {
 		n.Hostname = ""
 		newForm = cmp.Or(newForm, n.NewForm)
 		if err != nil {
-			problems = append(problems, fmt.Sprintf("%s: %v", f.Source, err))
+			problems = append(problems, fmt.Sprintf("%s: %v", f.Source, hints.Render(err)))
 			if !n.Addressed() {
 				c.NetworkSource = cmp.Or(c.NetworkSource, f.Source)
 				continue

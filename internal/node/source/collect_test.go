@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
@@ -103,7 +104,7 @@ func (m *seeded) finds(source string) {
 func (m *seeded) fails(reason string) {
 	m.t.Helper()
 	must.NoError(m.t, m.Collect(m.t.Context()))
-	if _, err := m.Find(m.t.Context()); err == nil || !strings.Contains(err.Error(), reason) {
+	if _, err := m.Find(m.t.Context()); err == nil || !strings.Contains(hints.Render(err), reason) {
 		m.t.Fatalf("got %v, want %q", err, reason)
 	}
 	if d, n, _, err := m.Offline(m.t.Context()); d.Content != nil || n != nil || err != nil {

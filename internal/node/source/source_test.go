@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -85,7 +86,7 @@ func (m *machine) expect(source, content, wantErr string) {
 	m.t.Helper()
 	d, err := m.Find(m.t.Context())
 	switch {
-	case wantErr == "" && err != nil, wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)):
+	case wantErr == "" && err != nil, wantErr != "" && (err == nil || !strings.Contains(hints.Render(err), wantErr)):
 		m.t.Errorf("got error %v, want one with %q", err, wantErr)
 	case err == nil && (d.Source != source || string(d.Content) != content):
 		m.t.Errorf("got %q from %s, want %q from %s", d.Content, d.Source, content, source)
@@ -359,7 +360,7 @@ func TestMachine(t *testing.T) {
 					c.prepare(m)
 				}
 				got, err := m.Machine(t.Context())
-				if first := append(got.Names(), "")[0]; first != c.want || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				if first := append(got.Names(), "")[0]; first != c.want || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(hints.Render(err), c.wantErr) {
 					t.Errorf("got %q, %v; want %q, %q", got, err, c.want, c.wantErr)
 				}
 				if took := time.Since(begin); took > 10*time.Second {
@@ -471,7 +472,7 @@ func TestSourceURL(t *testing.T) {
 				})
 				c.prepare(m)
 				m.expect(c.source, nodeHCL, c.wantErr)
-				if _, err := m.Find(t.Context()); strings.Contains(m.logs.String(), "hush") || err != nil && strings.Contains(err.Error(), "hush") {
+				if _, err := m.Find(t.Context()); strings.Contains(m.logs.String(), "hush") || err != nil && strings.Contains(hints.Render(err), "hush") {
 					t.Errorf("the query was logged: %v\n%s", err, m.logs)
 				}
 			})
@@ -522,8 +523,8 @@ func FuzzCheckFormat(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		if err := checkFormat(Document{"x", content}); err != nil && len(err.Error()) > 600 {
-			t.Errorf("a message of %d bytes", len(err.Error()))
+		if err := checkFormat(Document{"x", content}); err != nil && len(hints.Render(err)) > 600 {
+			t.Errorf("a message of %d bytes", len(hints.Render(err)))
 		}
 	})
 }

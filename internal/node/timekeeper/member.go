@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const maxReading = 1 << 10
@@ -20,7 +21,7 @@ const maxReading = 1 << 10
 func (c Clock) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	reading, err := c.Read()
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(w, hints.Render(err), http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

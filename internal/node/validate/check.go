@@ -180,7 +180,7 @@ func findings(err error) (list []Finding) {
 			list = append(list, findings(inner)...)
 		}
 	default:
-		message, hint := hints.Split(err.Error())
+		message, hint := hints.Line(err), hints.Of(err)
 		list = append(list, Finding{Message: message, Hint: hint})
 	}
 	return list

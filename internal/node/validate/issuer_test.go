@@ -1,10 +1,10 @@
 package validate_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -30,7 +30,7 @@ tls {
 		id := config.Config.Identity // The bootstrap gets no more than this.
 		id.Bootstrap = &node.Bootstrap{Nodes: []string{c.nodes},
 			Logins: []node.BootstrapLogin{{Name: "admins", Names: []string{c.people}, CA: c.peopleCA}}}
-		got := fmt.Sprint(validate.Node{Config: &node.Config{Identity: id}}.Refuses(validate.Bootstrap))
+		got := hints.Render(validate.Node{Config: &node.Config{Identity: id}}.Refuses(validate.Bootstrap))
 		if refused := strings.Contains(got, "log in"); refused != (c.want != "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %q", name, got, c.want)
 		}

@@ -82,7 +82,7 @@ func (p *planner) applyAnswers() error {
 			err = p.answerIn(p.node, schema, parts, p.answers[name])
 		}
 		if err != nil {
-			return &AnswerError{name, err.Error()}
+			return &AnswerError{name, err}
 		}
 	}
 	return nil
@@ -248,7 +248,7 @@ func (p *planner) flattenLists() error {
 		}
 		values, err := parseList(answer)
 		if err != nil {
-			return &AnswerError{name, err.Error()}
+			return &AnswerError{name, err}
 		}
 		p.answers[name] = strings.Join(values, ",")
 	}

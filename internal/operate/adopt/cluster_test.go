@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -171,7 +172,7 @@ func adoptRunningCluster(t *testing.T, s *site) {
 	}
 
 	s.post(active, "sys/seal", nil, nil)
-	if _, err := ReadCluster(t.Context(), Connection{Address: active, Transport: s.transport}); err == nil || !strings.Contains(err.Error(), "sealed") {
+	if _, err := ReadCluster(t.Context(), Connection{Address: active, Transport: s.transport}); err == nil || !strings.Contains(hints.Render(err), "sealed") {
 		t.Errorf("a sealed server: %v", err)
 	}
 }

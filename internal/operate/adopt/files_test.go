@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
@@ -321,7 +322,7 @@ func TestBadFilesAreNamed(t *testing.T) {
 		`{"data": {"listeners": [1, 2]}}`: "there is no storage block",
 	} {
 		_, err := ReadFiles(writeFile(t, t.TempDir(), "vault.hcl", content))
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SECRET") {
+		if err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), "SECRET") {
 			t.Errorf("%.40q: %v, want %s", content, err, want)
 		}
 	}
@@ -337,7 +338,7 @@ func TestBadAnswersAreRefused(t *testing.T) {
 		"join.leader.address": "127.0.0.1", "server.ui.x": "1", "cluster": "x",
 	} {
 		_, err := planOf(t, smallest+`seal "transit" {}`, map[string]string{name: value})
-		if !errors.As(err, new(*AnswerError)) || strings.Contains(err.Error(), "SECRET") {
+		if !errors.As(err, new(*AnswerError)) || strings.Contains(hints.Render(err), "SECRET") {
 			t.Errorf("%s=%s: %v", name, value, err)
 		}
 	}

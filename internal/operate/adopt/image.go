@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
@@ -43,7 +44,7 @@ func (p *planner) image() (node.Image, error) {
 		if _, err := parametersOf(p.Profile, accepted); err != nil {
 			delete(accepted, name)
 			p.announceUsualPort(name)
-			p.find(Blocker, name, "An image cannot have the cluster's value: "+sentence(err.Error()), "Change it on the old members first.")
+			p.find(Blocker, name, "An image cannot have the cluster's value: "+sentence(hints.Render(err)), "Change it on the old members first.")
 		}
 	}
 	p.Parameters = accepted

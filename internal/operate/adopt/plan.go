@@ -38,9 +38,13 @@ type Plan struct {
 }
 
 // AnswerError is an answer that cannot be used.
-type AnswerError struct{ Name, Problem string }
+type AnswerError struct {
+	Name string
+	Err  error
+}
 
-func (e *AnswerError) Error() string { return e.Name + ": " + e.Problem }
+func (e *AnswerError) Error() string { return e.Name + ": " + e.Err.Error() }
+func (e *AnswerError) Unwrap() error { return e.Err }
 
 // planner holds the state of the steps.
 type planner struct {
@@ -95,7 +99,7 @@ func (p *planner) translate() error {
 	}
 	defaults, err := parametersOf(p.Profile, nil)
 	if err != nil {
-		return &AnswerError{"profile", err.Error()}
+		return &AnswerError{"profile", err}
 	}
 	p.table = settings.Image{Server: p.Server, Parameters: defaults}
 	p.original = p.old.clone()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 )
 
@@ -34,7 +35,7 @@ func (p *planner) plugins() {
 			p.find(Blocker, subject, "The plugin runs in a container, and a node has no container runtime.",
 				"Register the plugin's program from the plugin directory instead, and reload its mounts.")
 		} else if err := cmp.Or(entry.Validate(), plugins.Check(append(slices.Clip(p.Plugins), entry.Plugin))); err != nil {
-			p.find(Blocker, subject, "An image cannot contain the plugin: "+sentence(strings.ReplaceAll(err.Error(), "\n", "; ")),
+			p.find(Blocker, subject, "An image cannot contain the plugin: "+sentence(strings.ReplaceAll(hints.Render(err), "\n", "; ")),
 				"Register it again, with a file of its own directly in the plugin directory. If no mount uses it, deregister it.")
 		} else {
 			p.Plugins = append(p.Plugins, entry.Plugin)

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"cmp"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,10 +21,10 @@ func (p *planner) release() (err error) {
 	}
 	p.Profile = cmp.Or(p.answer("profile"), p.guessProduct(running)+"/"+p.guessPlatform())
 	if p.Server, p.platform, err = profile.Parse(p.Profile); err != nil {
-		return &AnswerError{"profile", err.Error()}
+		return &AnswerError{"profile", err}
 	}
 	if p.product, err = server.Find(p.Server); err != nil {
-		return &AnswerError{"profile", err.Error()}
+		return &AnswerError{"profile", err}
 	}
 	if _, given := p.in.Answers["profile"]; !given {
 		p.find(Change, "profile", "The image has the profile "+p.Profile+", which was inferred.",
@@ -32,7 +33,7 @@ func (p *planner) release() (err error) {
 	answer := strings.TrimPrefix(p.answer("server_version"), "v")
 	switch {
 	case answer != "" && !exactVersion.MatchString(answer):
-		return &AnswerError{"server_version", "write the exact version with its edition, such as 2.0.1 or 2.0.1+ent"}
+		return &AnswerError{"server_version", errors.New("write the exact version with its edition, such as 2.0.1 or 2.0.1+ent")}
 	case answer != "":
 		p.Version = answer
 	case exactVersion.MatchString(running.Version):

@@ -89,12 +89,13 @@ func isSecret(value string) bool { return secrets.Redact(value) != value }
 // refuse takes a key or a block out of node.hcl, or leaves it to the operator if the file needs it.
 func (p *planner) refuse(k *item, mistake hclfile.Error) error {
 	problem, hint := mistake.Problem, mistake.Hint
+	refusal := hints.With(errors.New(problem), hint)
 	if i := slices.IndexFunc(append(k.keys(), k), func(k *item) bool { return k.answered }); i >= 0 {
-		return &AnswerError{append(k.keys(), k)[i].path(), hints.Text(problem, hint)}
+		return &AnswerError{append(k.keys(), k)[i].path(), refusal}
 	}
 	for _, list := range p.firewallBlock.items {
 		if list.answered && mistake.Cause == list.path() {
-			return &AnswerError{list.path(), hints.Text(problem, hint)}
+			return &AnswerError{list.path(), refusal}
 		}
 	}
 	if k.needed && k.question == "" {
@@ -103,7 +104,7 @@ func (p *planner) refuse(k *item, mistake hclfile.Error) error {
 		return nil
 	}
 	if slices.Contains([]string{"cluster", "api_addr", "cluster_addr", "firewall"}, k.path()) { // the file needs these
-		return fmt.Errorf("write %s: %s", NodeFile, hints.Text(problem, hint))
+		return fmt.Errorf("write %s: %w", NodeFile, refusal)
 	}
 	p.find(Blocker, k.subject(), "A node refuses this, so node.hcl leaves it out: "+sentence(problem), sentence(hint))
 	p.lostSeal = p.lostSeal || k.name == "seal"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/base/eventlog"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -109,7 +110,7 @@ func (r *Result) checkQuote(d *attest.Document, trusted crypto.PublicKey) (signe
 		err = verifySignature(d, trusted, signed)
 	}
 	if err != nil {
-		c.Reason = err.Error()
+		c.Reason = hints.Render(err)
 	}
 	c.Pass = err == nil
 	r.check(c)
@@ -171,7 +172,7 @@ func (r *Result) checkReport(d *attest.Document, want Expectation, signed []byte
 func (r *Result) checkVerdict(text []byte, measurements *measure.Statement) {
 	document, err := report.ReadJSON(bytes.NewReader(text))
 	if err != nil {
-		r.check(Check{Name: "verdict", Reason: err.Error()})
+		r.check(Check{Name: "verdict", Reason: hints.Render(err)})
 		return
 	}
 	r.check(Check{Name: "verdict", Want: string(check.Pass), Got: string(document.Verdict), Pass: document.Verdict == check.Pass,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	logs "github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -36,7 +37,7 @@ func imageOf(k measure.Kernel) []measure.Statement {
 
 func wantRefusal(t *testing.T, err error, reason string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), reason) {
+	if err == nil || !strings.Contains(hints.Render(err), reason) {
 		t.Errorf("got %v, want %q", err, reason)
 	}
 }

@@ -110,7 +110,7 @@ func (r Result) SendToAttested(ctx context.Context, node *nodeclient.Pinned, sen
 
 // explain returns the texts of a failure, parts of which come from the node.
 func explain(failure error) (message, hint string) {
-	message, hint = hints.Split(failure.Error())
+	message, hint = hints.Line(failure), hints.Of(failure)
 	return page.Printable(message), page.Printable(hint)
 }
 

@@ -17,12 +17,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func wantText(t *testing.T, got any, parts ...string) {
 	t.Helper()
+	if err, ok := got.(error); ok {
+		got = hints.Render(err)
+	}
 	for _, part := range parts {
 		if !strings.Contains(fmt.Sprint(got), part) {
 			t.Errorf("want %q in: %v", part, got)

@@ -67,7 +67,7 @@ func (l *loader) take(ctx context.Context) (p audittrail.Piece, opened audittrai
 			continue
 		}
 		for _, failure := range failures {
-			l.report.warn(fmt.Sprintf("%v; reading the copy in %s", failure, source.Name()))
+			l.report.warn(fmt.Sprintf("%v; reading the copy in %s", hints.Render(failure), source.Name()))
 		}
 		return o.piece, opened, true
 	}

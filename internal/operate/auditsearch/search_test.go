@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -96,7 +97,7 @@ func newTrail(t testing.TB) *trail {
 	tr := &trail{t: t, store: &memory{name: "local"}, identity: must.Get(age.GenerateX25519Identity()), writers: map[string]*audittrail.Writer{}}
 	tr.Search = Search{
 		Sources: []auditfetch.Source{tr.store}, Identities: []age.Identity{tr.identity},
-		Problem:       func(err error) { tr.problems = append(tr.problems, err.Error()) },
+		Problem:       func(err error) { tr.problems = append(tr.problems, hints.Render(err)) },
 		Warn:          func(text string) { tr.warnings = append(tr.warnings, text) },
 		BetweenPieces: func() error { return nil },
 	}

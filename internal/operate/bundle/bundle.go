@@ -20,6 +20,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -162,7 +163,7 @@ func Write(w io.Writer, recipients []age.Recipient, now time.Time, outcomes []no
 		var files []File
 		var problems []string
 		if o.Err != nil {
-			problems = []string{o.Err.Error()}
+			problems = []string{hints.Render(o.Err)}
 		} else {
 			files, problems = slices.Clone(o.Result.Files), o.Result.Problems
 		}

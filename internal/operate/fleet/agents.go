@@ -57,8 +57,7 @@ func FromAgents(ctx context.Context, transport http.RoundTripper, cluster Cluste
 func (a Agent) ask(ctx context.Context, client *http.Client) answer {
 	document, err := a.fetch(ctx, client)
 	if err != nil {
-		problem, _ := hints.Split(err.Error())
-		return answer{Agent: a, problem: problem}
+		return answer{Agent: a, problem: hints.Line(err)}
 	}
 	return answer{Agent: a, report: document}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/net/html"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -303,7 +304,7 @@ func unsafe(content []byte) string {
 	}
 	root, err := html.Parse(bytes.NewReader(content))
 	if err != nil {
-		return err.Error()
+		return hints.Render(err)
 	}
 	for n := range root.Descendants() {
 		if slices.Contains([]string{"script", "img", "iframe", "object", "embed", "link", "form", "base"}, n.Data) && n.Type == html.ElementNode {

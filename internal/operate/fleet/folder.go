@@ -58,8 +58,7 @@ func FromFolder(dir string, known map[string]Control) (*Fleet, error) {
 		d, err := read(path)
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", path, err))
-			problem, _ := hints.Split(err.Error())
-			f.Nodes = append(f.Nodes, Node{Name: below, Cluster: cluster, Verdict: Unknown, Problem: problem})
+			f.Nodes = append(f.Nodes, Node{Name: below, Cluster: cluster, Verdict: Unknown, Problem: hints.Line(err)})
 			return nil
 		}
 		n := nodeOf(d, d.Started)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
@@ -160,7 +161,7 @@ func TestPrometheus(t *testing.T) {
 		t.Errorf("controls (-want +got):\n%s", diff)
 	}
 	for _, bad := range []Prometheus{{URL: url, Job: "nodes", Window: time.Hour}, {URL: "nowhere", Window: time.Hour}, {URL: "http://u:p@" + strings.TrimPrefix(url, "http://"), Window: time.Hour}} {
-		if _, err := bad.Query(t.Context(), noon, nil); err == nil || strings.Contains(err.Error(), "u:p") {
+		if _, err := bad.Query(t.Context(), noon, nil); err == nil || strings.Contains(hints.Render(err), "u:p") {
 			t.Errorf("%+v: %v", bad, err)
 		}
 	}

@@ -111,7 +111,7 @@ func (m *Connection) reenrol(ctx context.Context, shares Shares) {
 		m.pin(e.Recipient)
 		e.Err = e.Recipient.enrol(ctx, shares, m.Running.ID)
 		if e.Err != nil {
-			m.say("%s: %v", e.Node.Address, e.Err)
+			m.say("%s: %v", e.Node.Address, hints.Render(e.Err))
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"filippo.io/nistec"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -106,7 +107,7 @@ func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
 	key := must.Get(age.GenerateX25519Identity())
 	check := func(err error, want string) {
 		t.Helper()
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), key.String()[20:40]) {
+		if err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), key.String()[20:40]) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -198,7 +199,7 @@ func TestPublicKeyInAnotherFormatNamesItsConversion(t *testing.T) {
 		"-----BEGIN RSA PUBLIC KEY-----\n":     "ssh-keygen -i -m PEM -f",
 		"PuTTY-User-Key-File-3: ssh-ed25519\n": "this is the private key",
 	} {
-		if _, err := ReadPublicKeys(file(t, content)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadPublicKeys(file(t, content)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -234,7 +235,7 @@ func TestPrivateKeyInAnotherFormatNamesItsConversionBeforeAnyQuestion(t *testing
 		path := filepath.Join(t.TempDir(), "my key")
 		must.NoError(t, os.WriteFile(path, []byte(c.content), 0o600))
 		_, err := NewIdentity(path, nil).Keys()
-		if err == nil || !strings.Contains(err.Error(), c.cause) || !strings.Contains(err.Error(), c.remedy) {
+		if err == nil || !strings.Contains(hints.Render(err), c.cause) || !strings.Contains(hints.Render(err), c.remedy) {
 			t.Errorf("%s: got %v", c.cause, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 )
@@ -65,7 +66,7 @@ func (h *Holder) knownMachines() (knownMachines, error) {
 // pin records a machine. A folder on a read-only medium must not keep a cluster sealed.
 func (h *Holder) pin(r *Recipient) {
 	if err := h.record(r); err != nil {
-		h.say("cannot remember %s for the next time: %v", r.Address, err)
+		h.say("cannot remember %s for the next time: %v", r.Address, hints.Render(err))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -82,7 +83,7 @@ func (u *Unsealer) reportChanges(targets []*Target, said map[string]string) {
 		case t.Err != nil && isStarting(t.Status):
 			sentence = "waiting: the server is not ready for a share"
 		case t.Err != nil:
-			sentence = t.Err.Error()
+			sentence = hints.Render(t.Err)
 		case t.Seal.Sealed:
 			sentence = fmt.Sprintf("has %s, and needs %s", t.Shares, Missing(t.Seal.Tally, t.Shares.Roster))
 		}

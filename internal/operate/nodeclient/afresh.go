@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/configsig"
 )
 
@@ -51,7 +52,7 @@ func (n *Node) operatorLink(ctx context.Context) link.Link {
 		return link.Link{Stage: link.Silent, Problem: operator.ErrorOf(err).Message}
 	}
 	if _, why := n.session.certified(n.Address, chain); why != nil {
-		return link.Link{Stage: link.Connected, Problem: why.Error()}
+		return link.Link{Stage: link.Connected, Problem: hints.Render(why)}
 	}
 	return link.Link{Stage: link.Verified}
 }

@@ -107,7 +107,7 @@ func (n *Node) exchange(ctx context.Context, op operator.Operation, q operator.R
 	return result, err
 }
 
-func printable(e *operator.Error) error {
+func printable(e *operator.Error) *operator.Error {
 	code := operator.Code(page.Printable(string(e.Code)))
 	return &operator.Error{Code: code, Message: page.Printable(e.Message), Hint: page.Printable(e.Hint)}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -57,7 +58,7 @@ func TestKnownKeyReplacesAnUnusableCertificate(t *testing.T) {
 			t.Errorf("%s: with the key: got %q, %v", reason, notices, err)
 		}
 		fresh := site.ContextFile(site.Issue(operator.Reader))
-		if _, err := greet(t, fresh, n.Address, false); err == nil || !strings.Contains(err.Error(), reason) {
+		if _, err := greet(t, fresh, n.Address, false); err == nil || !strings.Contains(hints.Render(err), reason) {
 			t.Errorf("%s: without the key: got %v", reason, err)
 		}
 		if notices, err := greet(t, fresh, n.Address, true); (err == nil && notices != "") != (reason == "has expired") {

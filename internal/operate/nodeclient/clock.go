@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // ClockError is the refusal of a certificate that is valid by this computer's clock, but not by the node's.
@@ -17,18 +16,19 @@ type ClockError struct {
 	Refusal error
 }
 
-func (e *ClockError) Error() string {
-	message, _ := hints.Split(e.Refusal.Error())
-	return hints.Text(message, "check this computer's clock; if it is right, an admin corrects the node's: "+ClockGuide)
-}
-
+func (e *ClockError) Error() string { return e.Refusal.Error() }
 func (e *ClockError) Unwrap() error { return e.Refusal }
+
+// ErrorHint is for package hints.
+func (e *ClockError) ErrorHint() string {
+	return "check this computer's clock; if it is right, an admin corrects the node's: " + ClockGuide
+}
 
 // ClockGuide describes the remedies for a wrong clock.
 const ClockGuide = "see imagebuild help wrong-clock"
 
 // explainRefusal reads the node's time from the header Date, which all releases send.
-func (n *Node) explainRefusal(response *http.Response, refusal error) error {
+func (n *Node) explainRefusal(response *http.Response, refusal *operator.Error) error {
 	nodeTime, err := http.ParseTime(response.Header.Get("Date"))
 	leaf := n.session.certificateFor(n.Address).Leaf
 	if err != nil || leaf == nil || response.StatusCode != http.StatusUnauthorized {
@@ -38,6 +38,7 @@ func (n *Node) explainRefusal(response *http.Response, refusal error) error {
 	if isValidAt(nodeTime) || !isValidAt(time.Now()) {
 		return refusal
 	}
+	refusal.Hint = "" // It blames the certificate.
 	return &ClockError{Offset: time.Until(nodeTime), Refusal: refusal}
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
@@ -15,7 +16,7 @@ func (s *Session) Expiring() []expiry.Entry {
 	}
 	chain, err := x509.ParseCertificates(slices.Concat(alternatives(&s.certificate)[0].Certificate...))
 	if err != nil {
-		return []expiry.Entry{e.ExpiryUnknown(err.Error())}
+		return []expiry.Entry{e.ExpiryUnknown(hints.Render(err))}
 	}
 	return e.Chain(chain, nil, nil)
 }

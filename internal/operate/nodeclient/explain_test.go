@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestHintAfterAFailedConnectionFitsItsCause(t *testing.T) {
@@ -15,7 +17,7 @@ func TestHintAfterAFailedConnectionFitsItsCause(t *testing.T) {
 		syscall.ETIMEDOUT:    "operator.clients",
 	} {
 		err := explain(&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", cause)})
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

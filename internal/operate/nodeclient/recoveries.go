@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
@@ -18,7 +19,7 @@ func (s *Session) Recoveries() leftout.Record { return s.LearnRecoveries(nil) }
 func (s *Session) LearnRecoveries(other leftout.Record, present ...raftdata.Peer) leftout.Record {
 	record, err := s.mergeRecoveries(other, present)
 	if err != nil {
-		s.notice("cannot remember which members a recovery has left out: %v", err)
+		s.notice("cannot remember which members a recovery has left out: %v", hints.Render(err))
 	}
 	return record
 }

@@ -188,8 +188,8 @@ func (r Runner) until(ctx context.Context, n *nodeclient.Node, look func() error
 			return ctx.Err()
 		case time.Now().After(end):
 			return hints.With(fmt.Errorf("after %s, %w", r.Wait, missing), r.waitHint(n))
-		case missing.Error() != said:
-			said = missing.Error()
+		case hints.Render(missing) != said:
+			said = hints.Render(missing)
 			r.Progress(n, "waiting: "+said)
 		}
 	}

@@ -127,12 +127,12 @@ func (p *Plan) checkCopies() error {
 		return nil
 	}
 	for _, m := range slices.Concat(p.Recover, p.Reset) {
-		reason, hint := hints.Split(m.Result.Raft.NoRoom)
+		reason, hint := m.Result.Raft.NoRoom, m.Result.Raft.NoRoomHint
 		if p.Action == messages.Undo {
 			hint = "enlarge the disk, or pass --no-copy, which destroys the node's present data"
 		}
 		if reason != "" && !m.Result.Resetting {
-			return hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.Printable(reason)), page.Printable(hint))
+			return hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.PrintableLines(reason)), page.Printable(hint))
 		}
 	}
 	for _, m := range p.replaced() {

@@ -64,8 +64,7 @@ func signsOfLife(missing []raftdata.Peer, members, answered []Member) []string {
 	}
 	for _, m := range members {
 		if m.Err != nil && nodeclient.MayBeAlive(m.Err) {
-			reason, _ := hints.Split(m.Err.Error())
-			signs = append(signs, fmt.Sprintf("%s could not be asked: %s", m.Node.Address, reason))
+			signs = append(signs, fmt.Sprintf("%s could not be asked: %s", m.Node.Address, hints.Line(m.Err)))
 		}
 	}
 	return signs

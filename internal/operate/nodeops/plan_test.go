@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -206,7 +207,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			got := fmt.Sprintf("hold %s, recover %s, release %s, reset %s, %d missing %s",
 				ids(p.Hold), ids(p.Recover), ids(p.Release), ids(p.Reset), len(p.Missing), p.Warnings)
 			if err != nil {
-				got = err.Error()
+				got = hints.Render(err)
 			} else if len(p.Recover) > 0 {
 				if err := (messages.RecoverParameters{Action: p.Action, Peers: p.Peers}).Validate(); err != nil {
 					t.Error(err)

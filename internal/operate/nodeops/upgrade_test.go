@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -69,7 +70,7 @@ func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(changes[0].Result.Summary, changes[0].Err); !strings.Contains(got, tt.want) {
+		if got := fmt.Sprint(changes[0].Result.Summary, hints.Text(fmt.Sprint(changes[0].Err), hints.Of(changes[0].Err))); !strings.Contains(got, tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}
@@ -135,7 +136,7 @@ func TestCancelNamesTheRemedyForANodeThatDoesNotKnowIt(t *testing.T) {
 	})
 	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
 	err := r.Cancel(t.Context(), []*nodeclient.Node{site.Client(n, operator.Admin)})[0].Err
-	if err == nil || !strings.Contains(err.Error(), "interrupt the command that sends the image") {
+	if err == nil || !strings.Contains(hints.Render(err), "interrupt the command that sends the image") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -166,7 +167,7 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 		r := nodeops.Runner{Progress: func(_ *nodeclient.Node, sentence string) { said += sentence }}
 		c.survey.Slots = &operator.Slots{Running: "old"}
 		err := r.Check(t.Context(), nodeops.Member{Node: site.Client(n, operator.Operator), Result: c.survey}, u).Err
-		refuses := strings.Contains(fmt.Sprint(err), "reload --node-config")
+		refuses := strings.Contains(hints.Render(err), "reload --node-config")
 		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --node-config") != c.warns {
 			t.Errorf("%s: got %v after %q", name, err, said)
 		}

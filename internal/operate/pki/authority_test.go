@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -94,7 +95,7 @@ func TestExpiredCAIsNotSentToAChangeOfTheCA(t *testing.T) {
 
 	_, err := OpenRoot(".")
 
-	if err == nil || !strings.Contains(err.Error(), "expired on") || !strings.HasSuffix(err.Error(), "imagebuild help known-issues") {
+	if err == nil || !strings.Contains(err.Error(), "expired on") || !strings.HasSuffix(hints.Render(err), "imagebuild help known-issues") {
 		t.Errorf("got %v", err)
 	}
 }

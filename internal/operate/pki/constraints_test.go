@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -41,7 +42,7 @@ func TestNamesOutsideTheConstraintsAreNotSigned(t *testing.T) {
 	root := must.Get(OpenRoot("."))
 	must.NoError(t, root.Nodes.Add("other.test"))
 	_, err := root.SignNode(certtest.NewKey(t).Public(), []string{"other.test"}, time.Hour)
-	if err == nil || !strings.Contains(err.Error(), "change the root CA") {
+	if err == nil || !strings.Contains(hints.Render(err), "change the root CA") {
 		t.Errorf("for a node, got %v", err)
 	}
 	_, _, err = Order{Path: "bob.pem", Person: Person{Name: "bob", Logins: []string{"bob.people.test"}}}.Fill(".")

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -222,7 +223,7 @@ func TestFaultyAnswerIsRefusedWithItsRemedy(t *testing.T) {
 		"it is empty":                   {nil},
 	} {
 		cross := deliver(t, files...).Cross.For([]string{"vault.test", "127.0.0.1"})
-		if cross.Err == nil || !strings.Contains(cross.Err.Error(), want) || len(cross.Chain) > 0 || cross.Difference(nil) != "" {
+		if cross.Err == nil || !strings.Contains(hints.Render(cross.Err), want) || len(cross.Chain) > 0 || cross.Difference(nil) != "" {
 			t.Errorf("got %v, want %q", cross.Err, want)
 		}
 	}

@@ -1,13 +1,13 @@
 package readiness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -72,8 +72,8 @@ func Causes(n *operator.NodeStatus) []Cause {
 }
 
 func configurationCause(n *operator.NodeStatus) Cause {
-	message, hint := hints.Split(n.ConfigureError)
-	return Cause{Kind: BadConfiguration, Problem: "the node cannot apply its node.hcl: " + message, Remedy: hint, Unit: operator.ConfigureUnit}
+	message := cmp.Or(n.ConfigureMessage, strings.Join(strings.Fields(n.ConfigureError), " "))
+	return Cause{Kind: BadConfiguration, Problem: "the node cannot apply its node.hcl: " + message, Remedy: n.ConfigureHint, Unit: operator.ConfigureUnit}
 }
 
 func gateCause(n *operator.NodeStatus) Cause {

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/stmcginnis/gofish/schemas"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Method is a way to boot a machine whose disk is empty.
@@ -226,7 +228,7 @@ func (m *Machine) override(ctx context.Context, s system, links []schemas.Link, 
 func (m *Machine) overrideAt(ctx context.Context, link schemas.Link, want boot) (boot, error) {
 	err := m.session.patch(ctx, link, map[string]boot{"Boot": want})
 	if incomplete(err) || unexplained(err, 0, http.StatusBadRequest, http.StatusUnprocessableEntity) && !passing(err) {
-		err = unsupported(err.Error(), otherMethod)
+		err = unsupported(hints.Render(err), otherMethod)
 	}
 	if err != nil {
 		return boot{}, err
@@ -239,7 +241,7 @@ func (m *Machine) overrideAt(ctx context.Context, link schemas.Link, want boot) 
 	if ignored == nil || ctx.Err() != nil {
 		return got.Boot, errors.Join(err, ignored)
 	}
-	return boot{}, unsupported(ignored.Error(), otherMethod)
+	return boot{}, unsupported(hints.Render(ignored), otherMethod)
 }
 
 // dellAttributes returns the attributes of an iDRAC whose virtual media are only below the manager. To such firmware,

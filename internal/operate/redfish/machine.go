@@ -86,7 +86,7 @@ func (m *Machine) wrap(err *error, operation string) {
 	if *err == nil {
 		return
 	}
-	if _, hint := hints.Split((*err).Error()); hint == "" && passing(*err) {
+	if hints.Of(*err) == "" && passing(*err) {
 		*err = hints.With(*err, "the request was repeated in vain; read the BMC's log, or restart the BMC, and try again")
 	}
 	*err = fmt.Errorf("BMC %s: %s: %w", m.host, operation, *err)

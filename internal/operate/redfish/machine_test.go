@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
@@ -39,7 +40,7 @@ func wantError(t testing.TB, err, kind error, texts ...string) {
 		t.Fatalf("got the error %v, want the kind %v", err, kind)
 	}
 	for _, text := range texts {
-		if !strings.Contains(err.Error(), text) {
+		if !strings.Contains(hints.Render(err), text) {
 			t.Errorf("the error lacks %q: %v", text, err)
 		}
 	}
@@ -225,7 +226,7 @@ func TestAddressesAreChecked(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"", "http://b", "ipmi://b", "root:hunter2@b", "b/redfish/v1/Systems/1", "b:0", "b:99999"} {
-		if _, err := redfish.ParseAddress(bad); err == nil || strings.Contains(err.Error(), "hunter2") {
+		if _, err := redfish.ParseAddress(bad); err == nil || strings.Contains(hints.Render(err), "hunter2") {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -43,7 +44,7 @@ func TestPasswordThatTheBMCQuotesIsHidden(t *testing.T) {
 		s.hooks["POST "+sessions] = refuse(400, "Base.1.8.PropertyValueFormatError", "Invalid: "+password+".")
 		_, err := redfish.Connect(t.Context(), s.config)
 		wantError(t, err, redfish.ErrLogin, "PropertyValueFormatError")
-		if strings.Contains(err.Error(), password[:3]) {
+		if strings.Contains(hints.Render(err), password[:3]) {
 			t.Error(err)
 		}
 	}
@@ -204,7 +205,7 @@ func FuzzResponsesGivePrintableResults(f *testing.F) {
 		s.hooks["GET "+system] = reply(map[bool]int{false: 200, true: 400}[failure], body)
 		s.mu.Unlock()
 		d, err := m.Describe(t.Context())
-		text := strings.Replace(fmt.Sprint(d, err), "\n  hint: ", "", 1)
+		text := strings.Replace(fmt.Sprint(d, hints.Render(err)), "\n  hint: ", "", 1)
 		if strings.ContainsFunc(text, unicode.IsControl) {
 			t.Errorf("%q", text)
 		}

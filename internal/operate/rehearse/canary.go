@@ -30,7 +30,7 @@ func (r *run) checkIsolation(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	reason, remedy := hints.Split(err.Error())
+	reason, remedy := hints.Line(err), hints.Of(err)
 	if remedy == "" {
 		remedy = "name the server's own binary with imagebuild snapshot rehearse --server FILE, and not a script that starts it"
 	}
@@ -79,8 +79,7 @@ func (r *run) activateInIsolation(ctx context.Context) error {
 		s.isolation.Services = gate.services(slices.Concat(r.settings.values, addressesIn(s.environment)))
 		s.environment = withProxy(s.environment)
 		if err := r.unseal(ctx); err != nil { // The server is still a standby, so it connects to nothing but its seal.
-			reason, _ := hints.Split(err.Error())
-			return hints.With(fmt.Errorf("the backup can be unsealed, but not in the isolation that the canary requires: %s", reason),
+			return hints.With(fmt.Errorf("the backup can be unsealed, but not in the isolation that the canary requires: %s", hints.Line(err)),
 				"state the seal's address and credentials in its stanza, or test without the canary: see imagebuild help restore-test")
 		}
 		if err := s.halt(); err != nil {

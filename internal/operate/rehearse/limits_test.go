@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 )
@@ -28,7 +29,7 @@ func TestRehearsalHasTheLimitsOfTheNode(t *testing.T) {
 		if err != nil || strings.TrimSpace(l.listener) != c.listener {
 			t.Errorf("%s: the listener has %q, %v", name, l.listener, err)
 		}
-		if err := l.allow(large); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+		if err := l.allow(large); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(hints.Render(err), c.refusal) {
 			t.Errorf("%s: %v, want %q", name, err, c.refusal)
 		}
 	}

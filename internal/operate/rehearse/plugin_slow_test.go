@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -76,7 +77,7 @@ func TestRealOpenBaoRestoredWithItsSealPlugin(t *testing.T) {
 			must.NoError(t, err) // The seal is built in.
 			return
 		}
-		if !errors.Is(err, ErrNoPlugin) || !strings.Contains(err.Error(), "needs a plugin for the seal awskms: read the image") || !r.At.IsZero() {
+		if !errors.Is(err, ErrNoPlugin) || !strings.Contains(hints.Render(err), "needs a plugin for the seal awskms: read the image") || !r.At.IsZero() {
 			t.Errorf("%+v, %v; want the plugin as the cause, and no word about the archive", r, err)
 		}
 	})

@@ -126,7 +126,7 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 		f.Close()
 	}
 	if err != nil {
-		r.out.Error = err.Error()
+		r.out.Error = hints.Render(err)
 	}
 	if err != nil && !r.hasKeys {
 		r.out.Sealed = "the rehearsal has failed before the unsealing"
@@ -267,7 +267,7 @@ func (r *run) upload(ctx context.Context) error {
 	restored, err := restore.Run(ctx, restore.Options{Archive: r.Archive, Identities: r.Identities, Address: r.server.client.Address(), Token: r.token,
 		Transport: &http.Transport{DialContext: r.server.dial}, AnySeal: true, Patience: r.Timeout, Print: r.Print})
 	if err != nil {
-		message, _ := hints.Split(err.Error()) // its hints are about a node
+		message := hints.Line(err) // its hints are about a node
 		return hints.With(errors.New(message), r.server.log.last())
 	}
 	r.Print(fmt.Sprintf("a node needs up to %s free on its data partition to restore this archive", restore.Size(restored.Room)))

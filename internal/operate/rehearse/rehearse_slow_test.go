@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -50,14 +51,14 @@ func restored(t *testing.T, product string) {
 	t.Run("another product", func(t *testing.T) {
 		o := b.options(t, seal)
 		o.Program = program(t, map[string]string{"vault": "openbao", "openbao": "vault"}[product])
-		if r, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "the snapshot is from "+product) || !r.At.IsZero() {
+		if r, err := Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "the snapshot is from "+product) || !r.At.IsZero() {
 			t.Errorf("%+v, %v", r, err)
 		}
 	})
 	t.Run("the token may not read the canary", func(t *testing.T) {
 		o := b.options(t, seal)
 		o.Canary = "other/canary"
-		if r, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "MOUNT/data/PATH") || !r.At.IsZero() {
+		if r, err := Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "MOUNT/data/PATH") || !r.At.IsZero() {
 			t.Errorf("%+v, %v", r, err)
 		}
 	})
@@ -112,7 +113,7 @@ func shamir(t *testing.T, product string) {
 			o := b.options(t, "")
 			o.UnsealKeys = c.keys
 			r, err := Run(t.Context(), o)
-			if c.want == "" && (err != nil || r.ClusterID != b.cluster || r.Canary == "") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) || r.At.IsZero() == c.left {
+			if c.want == "" && (err != nil || r.ClusterID != b.cluster || r.Canary == "") || c.want != "" && (err == nil || !strings.Contains(hints.Render(err), c.want)) || r.At.IsZero() == c.left {
 				t.Errorf("%+v, %v", r, err)
 			}
 			leftNothing(t, o)

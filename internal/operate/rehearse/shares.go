@@ -43,7 +43,7 @@ func (all Envelopes) Shares(cluster string, data raftdata.Keys) ([]messages.Shar
 	if len(shares) > 0 {
 		return shares, nil
 	}
-	reason, _ := hints.Split(cmp.Or(unopened, unfit).Error()) // Its hints are about unsealing a node.
+	reason := hints.Line(cmp.Or(unopened, unfit)) // Its hints are about unsealing a node.
 	return nil, hints.With(errors.New("none of your shares can be used for this archive: "+reason),
 		"it requires the shares that were valid when it was taken, and the private keys of their holders")
 }

@@ -30,7 +30,7 @@ func (r *run) restoreAsStandby(ctx context.Context) error {
 	lacking, lacksShares := errors.AsType[*tooFewShares](err)
 	switch {
 	case lacksShares && r.acceptsSealed():
-		r.out.Sealed = lacking.Error()
+		r.out.Sealed = hints.Render(lacking)
 		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and the rehearsal is incomplete: " + r.out.Sealed)
 		return nil
 	case lacksShares:

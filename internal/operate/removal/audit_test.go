@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
@@ -52,7 +53,7 @@ func (d *doomedNode) Lost(string) error {
 
 func requireRefusal(t *testing.T, err error, reason string) {
 	t.Helper()
-	if !errors.As(err, new(*quorum.LossError)) || !strings.Contains(err.Error(), reason) || !strings.Contains(err.Error(), "insist") {
+	if !errors.As(err, new(*quorum.LossError)) || !strings.Contains(hints.Render(err), reason) || !strings.Contains(err.Error(), "insist") {
 		t.Errorf("got %v, want a refusal with %q and the remedy", err, reason)
 	}
 }

@@ -128,8 +128,8 @@ func (r Removal) Retry(ctx context.Context, attempt func() error) error {
 		if quorum.NoAccess(err) {
 			return hints.With(err, "use a token with the policy of a rollout, which imagebuild help rollout-by-hand shows")
 		}
-		if err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
+		if hints.Render(err) != said && ctx.Err() == nil {
+			said = hints.Render(err)
 			r.Say("waiting: " + said)
 		}
 	}

@@ -47,7 +47,7 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 	}
 	members, err := r.active.RaftConfiguration(ctx, r.Token.Reveal())
 	if err != nil {
-		r.printf("warning: cannot check that the nodes have %s free: %v", Size(r.out.Room), err)
+		r.printf("warning: cannot check that the nodes have %s free: %v", Size(r.out.Room), hints.Render(err))
 		return nil
 	}
 	// The operator may reach a node by another name than its peers do. Each agent says which node it runs on.
@@ -76,7 +76,7 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 		}
 		switch {
 		case found.err != nil:
-			r.printf("warning: cannot check that the node %s has %s free: %v", m.ID, Size(need), found.err)
+			r.printf("warning: cannot check that the node %s has %s free: %v", m.ID, Size(need), hints.Render(found.err))
 		case found.nodeID == "":
 			r.printf("warning: cannot check that the node %s has %s free: the agent at its address belongs to another node", m.ID, Size(need))
 		case found.free < need:

@@ -84,7 +84,7 @@ func (r *run) checkKey(ctx context.Context, checked snapshot.Checked) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	default:
-		r.printf("warning: the archive is complete, but the seal's key could not be checked in advance: %v", err)
+		r.printf("warning: the archive is complete, but the seal's key could not be checked in advance: %v", hints.Render(err))
 	}
 	return nil
 }

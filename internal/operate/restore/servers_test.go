@@ -22,6 +22,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -38,7 +39,7 @@ const clusterName = "vault.example.net"
 func fails(t testing.TB, err error, want ...string) {
 	t.Helper()
 	for _, part := range want {
-		if err == nil || !strings.Contains(err.Error(), part) {
+		if err == nil || !strings.Contains(hints.Render(err), part) {
 			t.Fatalf("got %v, want an error with %q", err, part)
 		}
 	}

@@ -26,7 +26,7 @@ func (r *run) findStandbys(ctx context.Context) {
 	}
 	members, status, err := r.readMembers(ctx)
 	if err != nil {
-		r.printf("warning: cannot check that the standbys take the archive too: %v", err)
+		r.printf("warning: cannot check that the standbys take the archive too: %v", hints.Render(err))
 		return
 	}
 	for _, m := range members {
@@ -35,7 +35,7 @@ func (r *run) findStandbys(ctx context.Context) {
 		}
 		address, err := r.reach(ctx, m, status)
 		if err != nil {
-			r.printf("warning: cannot check that the standby %s takes the archive too: %v", m.ID, err)
+			r.printf("warning: cannot check that the standby %s takes the archive too: %v", m.ID, hints.Render(err))
 			continue
 		}
 		r.standbys = append(r.standbys, address)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -132,7 +133,7 @@ func TestAnInterruptionNamesOnlyTheStandbyThatIsMissing(t *testing.T) {
 	err := r.confirmStandbys(ctx)
 
 	fails(t, err, "the standby https://node-2:8200 has not confirmed it", RestartAdvice)
-	if strings.Contains(err.Error(), "node-3") {
+	if strings.Contains(hints.Render(err), "node-3") {
 		t.Errorf("a standby with the new data is named: %v", err)
 	}
 }

@@ -51,7 +51,7 @@ func (r *run) upload(ctx context.Context) (released bool, err error) {
 		if <-ended; ctx.Err() != nil {
 			break
 		}
-		r.printf("the upload has failed, and starts again: %v", err)
+		r.printf("the upload has failed, and starts again: %v", hints.Render(err))
 		active, err := r.finder.Await(ctx, r.before, r.pace.election)
 		if err != nil {
 			return false, err

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -31,7 +32,7 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 		}
 		switch {
 		case m.AgentError != nil:
-			return fmt.Sprintf("%s: %v", m.ID, m.AgentError), nil
+			return fmt.Sprintf("%s: %v", m.ID, hints.Render(m.AgentError)), nil
 		case m.Root != r.Target.Root:
 			return "", fmt.Errorf("%s has joined with the wrong image: %s, root hash %s, want %s: update the image in what creates the machines", m.ID, describe(m), m.Root, r.Target.Root)
 		case joined && m.Config == "" && len(r.Target.Configs) > 0:
@@ -109,7 +110,7 @@ func (r *run) untilWithin(ctx context.Context, limit time.Duration, look func(co
 	return r.poll(ctx, limit, func(ctx context.Context) (string, error) {
 		c, err := getClusterExcept(ctx, r.Cluster, r.Target.Foreign)
 		if err != nil {
-			return err.Error(), nil
+			return hints.Render(err), nil
 		}
 		return look(ctx, c)
 	})

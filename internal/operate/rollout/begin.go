@@ -25,7 +25,7 @@ func (r *run) tryToBegin(ctx context.Context) (waitsFor string, _ error) {
 	}
 	c, err := getClusterExcept(ctx, r.Cluster, r.Target.Foreign)
 	if err != nil {
-		return err.Error(), nil
+		return hints.Render(err), nil
 	}
 	if unread != nil {
 		return r.beginWithoutRecord(c, unread)
@@ -49,13 +49,13 @@ func (r *run) tryToBegin(ctx context.Context) (waitsFor string, _ error) {
 // beginWithoutRecord follows a failed request for the record. It begins only if the token has no access to that.
 func (r *run) beginWithoutRecord(c Cluster, failure error) (waitsFor string, _ error) {
 	if !quorum.NoAccess(failure) {
-		return failure.Error(), nil
+		return hints.Render(failure), nil
 	}
 	if r.Adopt {
 		return "", hints.With(fmt.Errorf("members without an agent cannot be replaced without a record: %w", failure),
 			"create the engine strongroom/ and the policy strongroom-rollout with imagebuild roles install")
 	}
-	r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size (see imagebuild help rollout-by-hand)", failure))
+	r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size (see imagebuild help rollout-by-hand)", hints.Render(failure)))
 	if r.Size == 0 && len(c.Members)%2 == 0 {
 		// Without a record this is the only trace of a run that has lost a member.
 		return "", hints.With(errors.New(members(len(c.Members))+", an even number: an earlier rollout may have removed one"), "pass the intended number with imagebuild rollout --size")
@@ -67,7 +67,7 @@ func (r *run) beginWithoutRecord(c Cluster, failure error) (waitsFor string, _ e
 // waitIfUnanswered turns an error into a reason to wait, if a request may succeed later.
 func waitIfUnanswered(err error) (waitsFor string, _ error) {
 	if errors.As(err, new(unanswered)) {
-		return err.Error(), nil
+		return hints.Render(err), nil
 	}
 	return "", err
 }
@@ -101,7 +101,7 @@ func (r *run) end(ctx context.Context, finished bool) {
 		}
 	})
 	if err != nil {
-		r.Print("warning: " + err.Error())
+		r.Print("warning: " + hints.Render(err))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -121,7 +122,7 @@ func (m Member) problem() string {
 	case !m.Healthy:
 		return m.ID + " is not healthy"
 	case m.AgentError != nil:
-		return fmt.Sprintf("%s: %v", m.ID, m.AgentError)
+		return fmt.Sprintf("%s: %v", m.ID, hints.Render(m.AgentError))
 	case !m.Passes():
 		return m.ID + " does not pass verification" + because(m.Failed)
 	}

@@ -21,6 +21,8 @@ import (
 // unanswered is the error of a request that may succeed when it is sent again.
 type unanswered struct{ error }
 
+func (e unanswered) ErrorHint() string { return hints.Of(e.error) }
+
 // Fits returns an error if a node of the target's image could not take over as the active node, or if the cluster is
 // changing its seal. A token with the policy of an earlier release cannot read all the evidence. That is an error only
 // if there are members without an agent, because nothing is known about those.

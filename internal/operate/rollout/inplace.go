@@ -94,7 +94,7 @@ func (r *run) decideStaging(ctx context.Context, c Cluster, members []Member) (n
 	code := operator.ErrorOf(err).Code
 	r.sawBusy = r.sawBusy || code == operator.Busy
 	if r.sawBusy && code != operator.Refused {
-		return nil, err.Error(), nil
+		return nil, hints.Render(err), nil
 	}
 	return nil, "", err
 }

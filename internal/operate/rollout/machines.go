@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
@@ -83,7 +84,7 @@ func (r *run) runCommand(ctx context.Context, gone removed, mayBeGone bool) erro
 	case err == nil:
 		return nil
 	case mayBeGone && ctx.Err() == nil:
-		r.Print(fmt.Sprintf("warning: %v; check that the machine of %s is gone", err, gone.ID))
+		r.Print(fmt.Sprintf("warning: %v; check that the machine of %s is gone", hints.Render(err), gone.ID))
 		return nil
 	}
 	return fmt.Errorf("%s was removed from the cluster, but cannot be replaced: %w", gone.ID, err)

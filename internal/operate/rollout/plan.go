@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Plan is what a rollout would do. Its JSON is released.
@@ -14,7 +16,8 @@ type Plan struct {
 	InPlace      bool          `json:"in_place,omitempty"`
 	Nodes        []PlannedNode `json:"nodes"`
 	Refusal      string        `json:"refusal,omitempty"` // why the rollout would be refused
-	Steps        []string      `json:"steps,omitempty"`   // if members without an agent are replaced
+	RefusalHint  string        `json:"refusal_hint,omitempty"`
+	Steps        []string      `json:"steps,omitempty"` // if members without an agent are replaced
 	Notice       string        `json:"notice,omitempty"`
 	Warning      string        `json:"warning,omitempty"` // why the new nodes may refuse their node.hcl
 }
@@ -54,11 +57,11 @@ func (r *Rollout) Plan(ctx context.Context) (Plan, error) {
 			err = admitsInPlace(ctx, r.InPlace, c, order)
 		}
 		if err != nil {
-			plan.Refusal = err.Error()
+			plan.Refusal, plan.RefusalHint = hints.Line(err), hints.Of(err)
 		}
 	}
 	if warning := target.ConfigWarning(c); warning != nil {
-		plan.Warning = warning.String()
+		plan.Warning = hints.Render(warning)
 	}
 	if unreachable := c.WithoutAgent(); len(unreachable) > 0 && !r.Adopt {
 		plan.Notice = "No agent can be reached at " + strings.Join(unreachable, ", ") +
@@ -106,7 +109,7 @@ func plannedNodes(c Cluster, target Target) []PlannedNode {
 		if slices.Contains(target.Foreign, m.ID) {
 			n.AgentError = "no agent"
 		} else if m.AgentError != nil {
-			n.AgentError = m.AgentError.Error()
+			n.AgentError = hints.Render(m.AgentError)
 		}
 		if n.Order > 0 {
 			n.Reason = target.Outdated(m)

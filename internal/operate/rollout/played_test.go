@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -156,13 +157,13 @@ func (p *played) expect(r *Rollout, failure, changes string) {
 	p.t.Helper()
 	p.log, p.printed = nil, nil
 	err := r.Apply(p.t.Context())
-	if (err == nil) != (failure == "") || err != nil && !strings.Contains(err.Error(), failure) {
+	if (err == nil) != (failure == "") || err != nil && !strings.Contains(hints.Render(err), failure) {
 		p.t.Errorf("got the error %v, want %q", err, failure)
 	}
 	if got := strings.Join(p.log, ", "); got != changes {
 		p.t.Errorf("got the changes %q, want %q; it printed:\n%s", got, changes, strings.Join(p.printed, "\n"))
 	}
-	if err != nil && (changes == "") != strings.HasPrefix(err.Error(), "nothing was changed") {
+	if err != nil && (changes == "") != strings.HasPrefix(hints.Render(err), "nothing was changed") {
 		p.t.Errorf("after the changes %q: %v", changes, err)
 	}
 }

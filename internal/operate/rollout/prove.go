@@ -41,9 +41,9 @@ func (r *run) prove(ctx context.Context, c Cluster, old Member) (next step, wait
 		if r.proven || ctx.Err() != nil || errors.Is(err, quorum.ErrTakenOver) {
 			return err
 		}
-		r.Print(fmt.Sprintf("the proof has failed: %v", err))
+		r.Print(fmt.Sprintf("the proof has failed: %v", hints.Render(err)))
 		if back := r.returnTo(ctx, old); back != nil {
-			return hints.With(fmt.Errorf("a new node does not serve as the active node: %v; %s was not removed, but it is "+
+			return hints.With(fmt.Errorf("a new node does not serve as the active node: %w; %s was not removed, but it is "+
 				"not active either: %w", err, old.ID, back), "stop the active node's machine if it refuses to step down")
 		}
 		return fmt.Errorf("a new node does not serve as the active node, so %s is active again and was not removed: %w",
@@ -70,7 +70,7 @@ func (r *run) newNodeServes(ctx context.Context, old Member) error {
 			return "", err
 		} else if err != nil {
 			rounds = 0
-			return err.Error(), nil
+			return hints.Render(err), nil
 		}
 		if rounds++; rounds > 1 && rounds < proofRounds {
 			return "checking that " + active.ID + " serves as the active node", nil
@@ -79,7 +79,7 @@ func (r *run) newNodeServes(ctx context.Context, old Member) error {
 		leases, skipped, err := r.service(ctx)
 		if err != nil {
 			rounds = 0
-			return err.Error(), nil
+			return hints.Render(err), nil
 		}
 		if shorter := leases.Against(before.Leases); len(shorter) > 0 && !r.Target.tolerates(string(failover.Leases)) {
 			return "", errors.New(shorter[0].Reason)
@@ -116,7 +116,7 @@ func (r *run) returnTo(ctx context.Context, old Member) error {
 		}
 		returns++
 		if err := r.handOver(ctx, c.active()); err != nil {
-			return err.Error(), nil
+			return hints.Render(err), nil
 		}
 		return "returning to " + old.ID, nil
 	})

@@ -82,7 +82,7 @@ func (r *run) underLock(ctx context.Context, c Cluster, old Member, attempt remo
 	err = attempt(ctx, underLock)
 	if quorum.NoAccess(err) && !locked && !d.Unlocked {
 		// Tokens with the policy of earlier releases keep working.
-		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (see imagebuild help rollout-by-hand)", err))
+		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (see imagebuild help rollout-by-hand)", hints.Render(err)))
 		d.Unlocked = true
 		err = attempt(ctx, underLock)
 	}
@@ -90,7 +90,7 @@ func (r *run) underLock(ctx context.Context, c Cluster, old Member, attempt remo
 	case err == nil, vault.StatusCode(err) == http.StatusForbidden, errors.Is(err, quorum.ErrTakenOver), errors.Is(err, errStaysActive):
 		return "", err
 	}
-	return err.Error(), nil
+	return hints.Render(err), nil
 }
 
 // keeps returns the number of healthy members that must remain without old, as [quorum.State.SafeToDestroy] takes it.

@@ -66,7 +66,7 @@ type run struct {
 	stepDowns  int
 	fits       bool     // the target has been compared with the cluster's needs since the last step
 	proven     bool     // a new node has served as the active node
-	warned     bool     // this run has printed a [ConfigWarning]
+	warned     bool     // this run has printed a [Target.ConfigWarning]
 	sawBusy    bool     // a node was still running the operation of an earlier run
 	staged     []string // ids of the members on which this run has staged the image
 }
@@ -172,7 +172,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 	case len(order) > 0 && r.InPlace != nil:
 		return r.decideInPlace(ctx, c, order, problems)
 	case len(order) > 0 && r.Target.Outdated(order[0]) == forDown && r.blind(c):
-		return nil, fmt.Sprintf("no agent answers, so %s may be a new node that is still starting: %v", order[0].ID, order[0].AgentError), nil
+		return nil, fmt.Sprintf("no agent answers, so %s may be a new node that is still starting: %v", order[0].ID, hints.Render(order[0].AgentError)), nil
 	case len(order) > 0 && !order[0].serves() && surplus >= 0:
 		// The quorum does not count on this member, so the state of the others is no reason to keep it.
 		return r.remove(ctx, c, order[0])

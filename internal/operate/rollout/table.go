@@ -50,8 +50,7 @@ func (p Plan) Text(names *alias.Table) string {
 		fmt.Fprintf(table, "\nWarning: %s\n", page.PrintableLines(p.Warning))
 	}
 	if p.Refusal != "" {
-		reason, hint := hints.Split(p.Refusal)
-		fmt.Fprintf(table, "\nThe rollout would be refused: %s\n", hints.Text(page.Printable(reason), page.Printable(hint)))
+		fmt.Fprintf(table, "\nThe rollout would be refused: %s\n", hints.Text(page.Printable(p.Refusal), page.Printable(p.RefusalHint)))
 	}
 	_ = table.Flush() // A builder does not fail.
 	return names.Replace(text.String())

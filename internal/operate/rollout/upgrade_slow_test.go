@@ -25,6 +25,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -120,7 +121,7 @@ func upgrade(t *testing.T, openbao bool, from, to program) {
 	}
 	t.Logf("from %s to %s during %d writes", old, f.version(f.running()[0]), n)
 
-	if err := f.join(t.Context(), f.start(from)); err == nil || !strings.Contains(err.Error(), "which is older") {
+	if err := f.join(t.Context(), f.start(from)); err == nil || !strings.Contains(hints.Render(err), "which is older") {
 		t.Errorf("a server of the old release joins: %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -78,7 +79,7 @@ func TestErrorsNameTheProxyOfVaultsVariablesWithoutItsPassword(t *testing.T) {
 	t.Setenv("VAULT_PROXY_ADDR", "http://me:"+proxytest.Password+"#@proxy:3128")
 	_, invalid := ReadEnvironment(Needs{})
 	for want, err := range map[string]error{"the proxy " + through.Host + " refuses": refused, "VAULT_PROXY_ADDR: ": invalid} {
-		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, proxytest.Password) {
+		if got := hints.Render(err); !strings.Contains(got, want) || strings.Contains(got, proxytest.Password) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -91,7 +92,7 @@ func (s *server) apply(t *testing.T, api roles.API, plan func() (roles.Plan, err
 
 func refused(t *testing.T, err error, want string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
+	if err == nil || !strings.Contains(hints.Render(err), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

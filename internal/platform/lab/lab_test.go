@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -70,7 +71,7 @@ func TestLostLabStartsAnewOnlyAfterItsRemoval(t *testing.T) {
 	must.NoError(t, dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
 	s := must.Get(Platform{}.Open(dir))
 	work := must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, nil))
-	if len(work.Add) > 0 || !strings.Contains(fmt.Sprint(work.Blocked), "imagebuild lab remove") {
+	if len(work.Add) > 0 || !strings.Contains(hints.Render(work.Blocked), "imagebuild lab remove") {
 		t.Errorf("before the removal: %+v", work)
 	}
 	must.NoError(t, must.Get(Open(dir)).Remove(t.Context()))

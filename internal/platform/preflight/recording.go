@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -88,7 +89,7 @@ func (rec *Recording) Transport(next http.RoundTripper) http.RoundTripper {
 		}
 		response, err := rec.send(q, r, next)
 		if err != nil {
-			rec.add(answer{question: q, Error: err.Error()}, nil)
+			rec.add(answer{question: q, Error: hints.Render(err)}, nil)
 		}
 		return response, err
 	})
@@ -158,7 +159,7 @@ func Observe[T any](rec *Recording, name string, look func() (T, error)) (T, err
 	}
 	value, err := look()
 	if err != nil {
-		rec.add(answer{question: q, Error: err.Error()}, nil)
+		rec.add(answer{question: q, Error: hints.Render(err)}, nil)
 		return value, err
 	}
 	encoded, err := json.Marshal(value)

@@ -58,7 +58,7 @@ func (r *Report) Unknown(check string, cause error, remedy string) {
 }
 
 func (r *Report) add(check string, outcome Outcome, cause error, remedy string) {
-	detail, hint := hints.Split(cause.Error())
+	detail, hint := hints.Line(cause), hints.Of(cause)
 	if hint != "" {
 		remedy = hint
 	}

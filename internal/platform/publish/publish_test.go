@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 )
@@ -40,7 +41,7 @@ func TestOpenImage(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	if _, err := publish.OpenImage(t.Context(), files, "vhd"); err == nil || !strings.Contains(err.Error(), `add "vhd" to formats`) {
+	if _, err := publish.OpenImage(t.Context(), files, "vhd"); err == nil || !strings.Contains(hints.Render(err), `add "vhd" to formats`) {
 		t.Errorf("a format that is not there: %v", err)
 	}
 	if _, err := publish.OpenImage(t.Context(), files[:1], "raw"); err == nil || !strings.Contains(err.Error(), "no manifest.json") {
@@ -122,10 +123,10 @@ func TestNodeConfig(t *testing.T) {
 				}
 				return
 			}
-			if err == nil || !strings.Contains(err.Error(), tt.says) {
+			if err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want %q", err, tt.says)
 			}
-			if err != nil && (strings.Contains(err.Error(), secret) || strings.Contains(err.Error(), "$2y$")) {
+			if err != nil && (strings.Contains(hints.Render(err), secret) || strings.Contains(hints.Render(err), "$2y$")) {
 				t.Errorf("the secret is repeated: %v", err)
 			}
 		})
@@ -152,16 +153,16 @@ func TestUndo(t *testing.T) {
 	made("third", nil)
 	err := u.Back(ctx, cause)
 	want := "the cause\nthird was removed\ncannot remove second (no): remove it manually: rm second\nfirst was removed"
-	if !errors.Is(err, cause) || err.Error() != want || !slices.Equal(order, []string{"third", "second", "first"}) {
+	if !errors.Is(err, cause) || hints.Render(err) != want || !slices.Equal(order, []string{"third", "second", "first"}) {
 		t.Errorf("got %v after %v", err, order)
 	}
 	made("kept", nil)
 	u.Keep()
 	made("later", nil)
-	if err := u.Back(ctx, cause); err.Error() != "the cause\nlater was removed\nkept was kept: run the build again to complete it, or remove it: rm kept" {
+	if err := u.Back(ctx, cause); hints.Render(err) != "the cause\nlater was removed\nkept was kept: run the build again to complete it, or remove it: rm kept" {
 		t.Errorf("got %v", err)
 	}
-	if err := u.Back(ctx, cause); err.Error() != "the cause\nno resources were created" {
+	if err := u.Back(ctx, cause); hints.Render(err) != "the cause\nno resources were created" {
 		t.Errorf("got %v", err)
 	}
 }

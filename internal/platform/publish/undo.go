@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // undoTimeout is the timeout of a rollback. It does not use the caller's context, because that is usually cancelled.
@@ -46,7 +48,7 @@ func (u *Undo) Back(ctx context.Context, cause error) error {
 		if s.back == nil {
 			lines = append(lines, fmt.Sprintf("%s was kept: run the build again to complete it, or remove it: %s", s.what, s.remove))
 		} else if err := s.back(ctx); err != nil {
-			lines = append(lines, fmt.Sprintf("cannot remove %s (%v): remove it manually: %s", s.what, err, s.remove))
+			lines = append(lines, fmt.Sprintf("cannot remove %s (%v): remove it manually: %s", s.what, hints.Render(err), s.remove))
 		} else {
 			lines = append(lines, s.what+" was removed")
 		}

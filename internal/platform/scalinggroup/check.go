@@ -50,7 +50,7 @@ func (p *driver) checkAccount(ctx context.Context) error {
 	if err == nil || needsRoom || ctx.Err() != nil {
 		return err
 	}
-	p.run.Say("warning: applying the change or starting a further machine may fail: " + err.Error())
+	p.run.Say("warning: applying the change or starting a further machine may fail: " + hints.Render(err))
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -55,7 +56,7 @@ func TestAccountIsCheckedWheneverAFurtherMachineMayStart(t *testing.T) {
 
 func TestCreationOfTheStoreIsCheckedOnlyUntilItExists(t *testing.T) {
 	s := newScene(t)
-	if _, err := s.checkFullAccount(); err == nil || strings.Contains(err.Error(), "cannot create the store") {
+	if _, err := s.checkFullAccount(); err == nil || strings.Contains(hints.Render(err), "cannot create the store") {
 		t.Errorf("with a store: got %v", err)
 	}
 	s.account.notes = nil

@@ -247,8 +247,7 @@ func (p *driver) createStore(ctx context.Context) error {
 func (p *driver) warnings() []string {
 	var warnings []string
 	if p.seen.offline != nil {
-		reason, _ := hints.Split(p.seen.offline.Error())
-		warnings = append(warnings, "The plan relies on "+RecordObject+" and "+clusterdir.RecordFile+", because up cannot "+reason)
+		warnings = append(warnings, "The plan relies on "+RecordObject+" and "+clusterdir.RecordFile+", because up cannot "+hints.Line(p.seen.offline))
 	}
 	anyIsStopped := slices.ContainsFunc(p.seen.machines, func(m Machine) bool { return m.Stopped })
 	if p.allAreSilent() && !anyIsStopped {

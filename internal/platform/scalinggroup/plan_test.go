@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/reconcile"
@@ -34,7 +35,7 @@ func summary(work reconcile.MachinePlan) string {
 		lines = append(lines, "rollout")
 	}
 	if work.Blocked != nil {
-		lines = append(lines, "blocked: "+strings.ReplaceAll(work.Blocked.Error(), "\n", " "))
+		lines = append(lines, "blocked: "+strings.ReplaceAll(hints.Render(work.Blocked), "\n", " "))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const (
@@ -39,7 +41,7 @@ func (p *driver) checkFirstNodeConfig(ctx context.Context) error {
 	}
 	config, err := p.terraform.readPreview(ctx)
 	if err != nil { // That says nothing against the arguments, and the apply checks the real text.
-		p.warnUnchecked("node.hcl", err.Error())
+		p.warnUnchecked("node.hcl", hints.Render(err))
 		return ctx.Err()
 	}
 	return p.checkNodeConfig(config)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 )
 
@@ -13,7 +14,7 @@ import (
 func routeDoubts(subnets []netip.Prefix) []string {
 	links, err := netconf.ReadLinks()
 	if err != nil {
-		return []string{"not checked: the route to the nodes: " + err.Error()}
+		return []string{"not checked: the route to the nodes: " + hints.Render(err)}
 	}
 	var doubts, unrouted []string
 	for _, subnet := range subnets {

@@ -39,7 +39,7 @@ func (p *driver) switchOn(ctx context.Context, names []string) error {
 		err := p.start(ctx, m)
 		switch {
 		case err != nil && m.Dismissed:
-			p.run.Say("warning: " + err.Error())
+			p.run.Say("warning: " + hints.Render(err))
 		case err != nil:
 			failures = append(failures, hints.With(err, p.run.ReplaceHint(m.Name)))
 		case m.Dismissed:
@@ -76,6 +76,6 @@ func (p *driver) awaitAnswers(ctx context.Context, machines []Machine) {
 		return nil
 	})
 	if err != nil && ctx.Err() == nil {
-		p.run.Say("warning: " + err.Error())
+		p.run.Say("warning: " + hints.Render(err))
 	}
 }

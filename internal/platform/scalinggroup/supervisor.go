@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -66,7 +67,7 @@ func (p *driver) checkNoRefresh(ctx context.Context) error {
 	if err == nil || errors.Is(err, ErrRefreshing) {
 		return err
 	}
-	p.warnUnchecked("whether the group is replacing its machines", err.Error())
+	p.warnUnchecked("whether the group is replacing its machines", hints.Render(err))
 	return nil
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
@@ -353,7 +354,7 @@ func (c modelCluster) Login(context.Context) (quorum.API, func(), error) {
 
 func requireError(t *testing.T, err error, text string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), text) {
+	if err == nil || !strings.Contains(hints.Render(err), text) {
 		t.Fatalf("the error is %v, and should contain %q", err, text)
 	}
 }

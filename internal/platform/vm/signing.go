@@ -1,6 +1,10 @@
 package vm
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
 
 // signings run beside the wait for other machines, because each lasts until its node has started, which can take minutes.
 type signings struct {
@@ -36,7 +40,7 @@ func (s *signings) hasFailed(name string) bool { return s.failures[name] != nil 
 // reason returns what a node without a certificate waits for. A failure may pass, because the node is still starting.
 func (s *signings) reason(name string) string {
 	if err := s.failures[name]; err != nil {
-		return "cannot start the node with a certificate yet: " + err.Error()
+		return "cannot start the node with a certificate yet: " + hints.Render(err)
 	}
 	return getsCertificate
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 )
@@ -22,7 +23,7 @@ func TestPrepareRefusesKeys(t *testing.T) {
 	for _, want := range []string{
 		"secure_boot.key: is required", "secure_boot.certificate: is required", image.EnrolledFirmware + " is reserved", `"rack" = ""`, "pcr_policy.key: is required",
 	} {
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("the error does not say %q:\n%v", want, err)
 		}
 	}
@@ -129,7 +130,7 @@ func TestReadKeys(t *testing.T) {
 					t.Errorf("the error does not say %q:\n%v", want, err)
 				}
 			}
-			if strings.Contains(err.Error(), strings.Split(string(text), "\n")[1]) || strings.Contains(err.Error(), "PRIVATE KEY---") {
+			if strings.Contains(hints.Render(err), strings.Split(string(text), "\n")[1]) || strings.Contains(hints.Render(err), "PRIVATE KEY---") {
 				t.Errorf("the error repeats the file:\n%v", err)
 			}
 		})
@@ -142,7 +143,7 @@ func TestPrepareRefusesSigning(t *testing.T) {
 		"write vault:MOUNT/KEY":           {"key": "vault:key"},
 		`signing.valid_until: "tomorrow"`: {"key": "key.pem", "valid_until": "tomorrow"},
 	} {
-		if _, err := prepare(t, with(map[string]any{"signing": block})); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := prepare(t, with(map[string]any{"signing": block})); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}
@@ -153,7 +154,7 @@ func TestPrepareRefusesSigning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := b.config.readSigningKey(b.plan.signing); err == nil || !strings.Contains(err.Error(), "signing.key: ") || !strings.Contains(err.Error(), says) {
+		if err := b.config.readSigningKey(b.plan.signing); err == nil || !strings.Contains(err.Error(), "signing.key: ") || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%s: %v, want %q", key, err, says)
 		}
 	}

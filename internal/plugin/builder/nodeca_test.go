@@ -7,6 +7,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
@@ -48,7 +49,7 @@ func TestPrepareNodeConfigCA(t *testing.T) {
 			if !errors.As(err, &all) || len(all.Errors) != 1 {
 				t.Fatalf("got %v, want one mistake", err)
 			}
-			if got := all.Errors[0].Error(); !strings.Contains(got, "node_config_ca: ") || !strings.Contains(got, c.says) {
+			if got := hints.Render(all.Errors[0]); !strings.Contains(got, "node_config_ca: ") || !strings.Contains(got, c.says) {
 				t.Errorf("got %q, want node_config_ca and %q", got, c.says)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 )
 
@@ -206,7 +207,7 @@ func TestPrepareNamesTheAttribute(t *testing.T) {
 			if len(all.Errors) != 1 {
 				t.Fatalf("got %d errors, want one: %v", len(all.Errors), all)
 			}
-			if got := all.Errors[0].Error(); !strings.HasPrefix(got, tt.attribute+": ") || !strings.Contains(got, tt.says) {
+			if got := hints.Render(all.Errors[0]); !strings.HasPrefix(got, tt.attribute+": ") || !strings.Contains(got, tt.says) {
 				t.Errorf("got %q, want %s and %q", got, tt.attribute, tt.says)
 			}
 		})
@@ -230,7 +231,7 @@ func TestPrepareReportsAllMistakesAtOnce(t *testing.T) {
 	for _, attribute := range []string{
 		"image_version", "vault", "distribution", "profile", "parameters", "formats", "data_partition_size", "boot_test.memory", "environment",
 	} {
-		if n := strings.Count(err.Error(), "* "+attribute+": "); n != 1 {
+		if n := strings.Count(hints.Render(err), "* "+attribute+": "); n != 1 {
 			t.Errorf("%s is reported %d times:\n%v", attribute, n, err)
 		}
 	}
@@ -254,7 +255,7 @@ func TestPrepareShipsLogs(t *testing.T) {
 			t.Errorf("%v: the image ships the journal: %v", parameters, b.plan.spec.ShipsLogs)
 		}
 	}
-	if _, _, err := b.Prepare(with(map[string]any{"parameters": map[string]any{"log_shipping": "syslog"}})); err == nil || !strings.Contains(err.Error(), "log_shipping") {
+	if _, _, err := b.Prepare(with(map[string]any{"parameters": map[string]any{"log_shipping": "syslog"}})); err == nil || !strings.Contains(hints.Render(err), "log_shipping") {
 		t.Errorf("another way to ship: %v", err)
 	}
 }
@@ -331,7 +332,7 @@ func TestDynamicPrograms(t *testing.T) {
 			}
 			err = b.hashPrograms(t.Context())
 			if c.refused != "" {
-				if err == nil || !strings.Contains(err.Error(), c.refused) {
+				if err == nil || !strings.Contains(hints.Render(err), c.refused) {
 					t.Errorf("error %v, want %q", err, c.refused)
 				}
 				return

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const siteControls = `family: acme
@@ -88,7 +90,7 @@ func TestPrepareNamesSiteControlsAndWaivers(t *testing.T) {
 			if !errors.As(err, &all) || len(all.Errors) != 1 {
 				t.Fatalf("got %v, want one mistake", err)
 			}
-			if got := all.Errors[0].Error(); !strings.HasPrefix(got, c.attribute+": ") || !strings.Contains(got, c.says) {
+			if got := hints.Render(all.Errors[0]); !strings.HasPrefix(got, c.attribute+": ") || !strings.Contains(got, c.says) {
 				t.Errorf("got %q, want %s and %q", got, c.attribute, c.says)
 			}
 		})

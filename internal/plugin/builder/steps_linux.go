@@ -10,6 +10,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 
 // bake is the state that the steps of one Run share. Packer's state bag has only what Packer's own steps read.
@@ -93,7 +94,7 @@ func proceed(state multistep.StateBag, err error) multistep.StepAction {
 		state.Remove("error")
 		return multistep.ActionContinue
 	}
-	state.Put("error", err)
+	state.Put("error", packer.Shown(err)) // With -on-error, the SDK prints it.
 	return multistep.ActionHalt
 }
 

@@ -16,6 +16,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
 )
@@ -223,7 +224,7 @@ func TestLaunchTemplateConfigure(t *testing.T) {
 					t.Fatalf("got %v", err)
 				}
 				for _, s := range tt.says {
-					if !strings.Contains(err.Error(), s) {
+					if !strings.Contains(hints.Render(err), s) {
 						t.Errorf("%q is not reported: %v", s, err)
 					}
 				}
@@ -346,7 +347,7 @@ func TestLaunchTemplateRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := run(func(c map[string]any) { c["node_config"] = secret }, baked(t))
-	if err == nil || !strings.Contains(err.Error(), "node_config: ") || strings.Contains(err.Error(), "BBBB") {
+	if err == nil || !strings.Contains(err.Error(), "node_config: ") || strings.Contains(hints.Render(err), "BBBB") {
 		t.Errorf("a token in node.hcl: %v", err)
 	}
 	if err := run(func(c map[string]any) { c["node_config"] = "/nowhere" }, baked(t)); err == nil || !strings.Contains(err.Error(), "node_config: ") {

@@ -20,6 +20,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/harden/answerfile"
@@ -48,7 +49,7 @@ func TestMetalReportsEveryMistake(t *testing.T) {
 		t.Fatal("accepted")
 	}
 	for _, attribute := range []string{"image_version", "url", "disk", "proxy", "profile", "parameters", "network.address", "network.gateway", "network.nameservers", "vault.binary", "vault.sha256"} {
-		if !strings.Contains(err.Error(), attribute+": ") {
+		if !strings.Contains(hints.Render(err), attribute+": ") {
 			t.Errorf("%s is not reported: %v", attribute, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/safeurl"
 )
 
@@ -29,6 +30,7 @@ func (h *uiHandler) Handle(_ context.Context, r slog.Record) error {
 	var line strings.Builder
 	line.WriteString(r.Message)
 	write := func(a slog.Attr) bool {
+		a = hints.RenderAttr(a)
 		if a.Key == "seconds" { // a step is done
 			fmt.Fprintf(&line, ": %s s", a.Value.Resolve())
 		} else {

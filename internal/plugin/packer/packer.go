@@ -3,12 +3,14 @@
 package packer
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 )
 
@@ -31,7 +33,19 @@ func (e *Errors) AddEach(attribute string, joined error) {
 }
 
 // Append adds errors that name their attributes themselves.
-func (e *Errors) Append(errs ...error) { e.all = packersdk.MultiErrorAppend(e.all, errs...) }
+func (e *Errors) Append(errs ...error) {
+	for _, err := range errs {
+		e.all = packersdk.MultiErrorAppend(e.all, Shown(err))
+	}
+}
+
+// Shown returns an error whose text includes the hints, because Packer takes nothing else from it.
+func Shown(err error) error {
+	if hints.Of(err) == "" {
+		return err
+	}
+	return errors.New(hints.Render(err))
+}
 
 // Err is nil when nothing was added.
 func (e *Errors) Err() error {

@@ -16,6 +16,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
@@ -55,7 +56,7 @@ func TestHardenPrepareReportsEveryMistake(t *testing.T) {
 		t.Fatal("accepted")
 	}
 	for _, attribute := range []string{"image_version", "image_name", "profile", "parameters", "execute_command", "environment_vars", "remote_folder", "vault.binary", "vault.sha256"} {
-		if !strings.Contains(err.Error(), "* "+attribute+": ") {
+		if !strings.Contains(hints.Render(err), "* "+attribute+": ") {
 			t.Errorf("%s is not reported: %v", attribute, err)
 		}
 	}
@@ -189,11 +190,11 @@ func TestHardenKeepsThePassword(t *testing.T) {
 		return 1
 	}}
 	said, err := provision(t, t.Context(), a, map[string]any{"execute_command": "echo 'open sesame' | sudo -S sh {{ .Path }}"})
-	if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(said, "sesame") {
+	if err == nil || strings.Contains(hints.Render(err), "sesame") || strings.Contains(said, "sesame") {
 		t.Errorf("%v; %s", err, said)
 	}
 	said, err = provision(t, t.Context(), &answers{fails: errors.New("connection lost")}, map[string]any{"execute_command": "echo 'open sesame' | sudo -S sh {{ .Path }}"})
-	if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(said, "sesame") || !strings.Contains(err.Error(), "connection lost") {
+	if err == nil || strings.Contains(hints.Render(err), "sesame") || strings.Contains(said, "sesame") || !strings.Contains(err.Error(), "connection lost") {
 		t.Errorf("%v; %s", err, said)
 	}
 }

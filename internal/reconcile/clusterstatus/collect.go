@@ -70,7 +70,7 @@ func (c *collector) ask(text string, commands ...string) {
 }
 
 func (c *collector) cannot(what string, err error, commands ...string) {
-	problem, hint := hints.Split(err.Error())
+	problem, hint := hints.Line(err), hints.Of(err)
 	text := what + ": " + problem + "."
 	if hint != "" {
 		text += " Remedy: " + hint

@@ -41,9 +41,8 @@ func (c *collector) checkRecoveryKeys(ctx context.Context) {
 			c.ask(fmt.Sprintf("%s does not open the recovery key of %s. Get the right file back from version control. If it is lost, "+
 				"an admin must install the machine again.", c.run.Dir.Path(clusterdir.RecoveryKey), n.Name), c.up("--replace-machine", n.Name))
 		case err != nil:
-			reason, _ := hints.Split(err.Error())
 			c.lacks(recoveryKeyGap, "the recovery key of "+n.Name+" cannot be checked")
-			c.ask(fmt.Sprintf("The recovery key of %s cannot be checked: %s.", n.Name, reason), c.run.Dir.Command("node logs", "--node", n.Name))
+			c.ask(fmt.Sprintf("The recovery key of %s cannot be checked: %s.", n.Name, hints.Line(err)), c.run.Dir.Command("node logs", "--node", n.Name))
 		}
 	}
 }

@@ -44,9 +44,8 @@ func (c *collector) checkKeyFiles(ctx context.Context) bool {
 	for _, name := range slices.Compact(names) {
 		if err := c.openKeyFile(name); err != nil {
 			broken = append(broken, name)
-			reason, _ := hints.Split(err.Error())
 			c.ask(fmt.Sprintf("A restore needs %s, which cannot be used: %s. Get it back from version control, or from another copy of the directory.",
-				dir.Path(name), reason), worktree.Restore(ctx, dir, name)...)
+				dir.Path(name), hints.Line(err)), worktree.Restore(ctx, dir, name)...)
 		}
 	}
 	if len(broken) > 0 {

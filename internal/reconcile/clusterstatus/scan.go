@@ -43,7 +43,7 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 
 	found, err := scan.Image(ctx, c.run.Dir.Path(bake.SBOMFile), o)
 	if err != nil {
-		c.Vulnerabilities = &Vulnerabilities{Verdict: scan.Unknown, Actions: map[scan.Action]int{}, Gaps: []string{err.Error()}}
+		c.Vulnerabilities = &Vulnerabilities{Verdict: scan.Unknown, Actions: map[scan.Action]int{}, Gaps: []string{hints.Render(err)}}
 		if !c.has(bake.SBOMFile) {
 			download = nil
 		}

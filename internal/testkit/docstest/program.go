@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -64,7 +65,7 @@ func (p Program) Refuses(t *testing.T, blocks map[string]string) {
 		for _, call := range pageWith("a page", block).Calls(t, p.Name) {
 			err = errors.Join(err, p.refusal(call))
 		}
-		if err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", block, err, want)
 		}
 	}

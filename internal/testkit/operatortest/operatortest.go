@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/listener"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -68,7 +69,7 @@ func (s *Site) Start(id string, handlers worker.Handlers) *Node {
 	must.NoError(s.t, err)
 	s.t.Cleanup(func() { os.RemoveAll(dir) })
 	n := &Node{Address: porttest.Address(s.t, "127.0.0.1"), Directory: filepath.Join(dir, "settings"), Counters: dir + "/counters", t: s.t}
-	n.log = slog.New(slog.NewTextHandler(n, nil))
+	n.log = slog.New(hints.NewTextHandler(n, nil))
 	n.Identity.Store(&operator.Node{NodeID: id, BootID: "boot-1"})
 	n.Settings = node.OperatorSettings{CA: string(s.Operators.Certificate), ClusterCA: string(s.Cluster.PEM)}
 	n.Settings.Block.Clients = node.Networks{"127.0.0.1/32"}

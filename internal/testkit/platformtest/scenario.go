@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
@@ -118,7 +119,7 @@ func (s *scenario) requireRefusal(p reconcile.MachinePlan, text string) {
 
 func (s *scenario) requireError(err error, text string) {
 	s.t.Helper()
-	if err == nil || !strings.Contains(err.Error(), text) {
+	if err == nil || !strings.Contains(hints.Render(err), text) {
 		s.t.Fatalf("the error is %v, and should contain %q", err, text)
 	}
 }

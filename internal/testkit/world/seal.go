@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -54,7 +55,7 @@ func (w *World) startSeal() {
 func (w *World) Write(client *vault.Client, token []byte, path string, body map[string]any) {
 	eventually.Succeeds(w.t, "write "+path, Patience, func() error {
 		err := client.Write(w.t.Context(), path, token, body, nil)
-		if err != nil && strings.Contains(err.Error(), "already in use") {
+		if err != nil && strings.Contains(hints.Render(err), "already in use") {
 			return nil
 		}
 		return err

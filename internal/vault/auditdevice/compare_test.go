@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
@@ -77,7 +78,7 @@ func TestOnlyDeclaredDevicesWithoutASuccessorAreLost(t *testing.T) {
 func TestConflictsContainNoAddress(t *testing.T) {
 	err := Check(declare(`audit "socket" "s" { options { address = "192.0.2.1:9" } }`),
 		declare(`audit "socket" "s" { options { address = "192.0.2.2:9" } }`))
-	if err == nil || strings.Contains(err.Error(), "192.0.2") {
+	if err == nil || strings.Contains(hints.Render(err), "192.0.2") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/hcl"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // flat prints settings for comparison: "a.b=1 c=x,y".
@@ -131,7 +133,7 @@ func TestParseRefuses(t *testing.T) {
 		"# " + strings.Repeat("x", MaxSize):          "vault.hcl: the file is larger than 128 KiB, the limit for a configuration",
 	} {
 		_, err := Parse("/etc/vault.d/vault.hcl", []byte(content))
-		if err == nil || err.Error() != want {
+		if err == nil || hints.Render(err) != want {
 			t.Errorf("%.40q: %v\nwant %s", content, err, want)
 		}
 	}
@@ -183,10 +185,10 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, content string) {
 		settings, err := Parse("vault.hcl", []byte(content))
 		if err != nil {
-			if strings.Contains(err.Error(), marker) {
+			if strings.Contains(hints.Render(err), marker) {
 				t.Errorf("the error contains text of the file: %v", err)
 			}
-			if _, err = Parse("vault.hcl", []byte(content+marker)); err != nil && strings.Contains(err.Error(), marker) {
+			if _, err = Parse("vault.hcl", []byte(content+marker)); err != nil && strings.Contains(hints.Render(err), marker) {
 				t.Errorf("the error contains text of the file: %v", err)
 			}
 		}
@@ -195,7 +197,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if settings == nil {
-			if strings.Contains(err.Error(), "limit") || strings.ContainsAny(content, "\x00\ufeff") {
+			if strings.Contains(hints.Render(err), "limit") || strings.ContainsAny(content, "\x00\ufeff") {
 				return
 			}
 			t.Fatalf("%q: the server reads it: %v", content, err)

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
@@ -125,5 +126,5 @@ func outcomeOf(failure error) messages.SentPiece {
 	case errors.Is(failure, audittrail.ErrDamaged):
 		return messages.SentPiece{Damaged: true}
 	}
-	return messages.SentPiece{Error: failure.Error()}
+	return messages.SentPiece{Error: hints.Render(failure)}
 }

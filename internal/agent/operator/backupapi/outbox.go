@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/outbox"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
@@ -66,7 +67,8 @@ func ReadAuditStatus(root string, hasSnapshotBlock bool) (*operator.AuditStatus,
 func auditStatusOf(s outbox.Status) operator.AuditStatus {
 	status := operator.AuditStatus{At: s.At, Sealing: s.Sealing, Heads: s.Heads, OnlyHereSince: s.OnlyHereSince, LostAt: s.LostAt, Error: s.Error}
 	for _, store := range s.Stores {
-		status.Stores = append(status.Stores, operator.AuditStore{Name: store.Name, Waiting: store.Waiting, WaitingSince: store.WaitingSince, Error: store.Error})
+		status.Stores = append(status.Stores, operator.AuditStore{Name: store.Name, Waiting: store.Waiting, WaitingSince: store.WaitingSince,
+			Error: hints.Text(store.Error, store.Hint)})
 	}
 	return status
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -39,9 +38,8 @@ func (n *Node) enrolment() (*configure.Enrolment, error) {
 		return nil, operator.ErrNoClusterIssuer
 	}
 	message := "hostcheck configure has not made a signing request yet"
-	if reason, err := os.ReadFile(n.path(check.ConfigureErrorPath)); err == nil {
-		failure, _ := hints.Split(strings.TrimSpace(string(reason)))
-		message += ": " + failure
+	if record, err := os.ReadFile(n.path(check.ConfigureErrorPath)); err == nil {
+		message += ": " + check.DecodeConfigureFailure(record).Message
 	}
 	return nil, operator.Errorf(operator.Busy, "try again; imagebuild node status shows the state of the node", "%s", message)
 }
@@ -57,7 +55,7 @@ func (n *Node) requestCertificate(context.Context, *worker.Call, struct{}) (mess
 		return messages.SigningRequest{}, err
 	}
 	if e.Request == nil {
-		return messages.SigningRequest{}, refused(errors.New(e.Problem))
+		return messages.SigningRequest{}, refused(hints.With(errors.New(e.Problem), e.Hint))
 	}
 	request := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: e.Request})
 	machine := cloud.Machine{Root: n.Root}
@@ -118,11 +116,11 @@ func (o *operation) replaceCertificate(ctx context.Context, order configure.Orde
 	after, err := o.enrolment()
 	switch {
 	case err != nil:
-		return "", errors.Join(failure, errors.New(err.Error())) // Its code would promise that nothing has changed.
+		return "", errors.Join(failure, hints.With(errors.New(err.Error()), hints.Of(err))) // Its code would promise that nothing has changed.
 	case errors.Is(failure, errOrderIgnored):
 		return "", failure
 	case !isWanted(after.Current) && after.Problem != "":
-		return "", errors.New(after.Problem)
+		return "", hints.With(errors.New(after.Problem), after.Hint)
 	case !isWanted(after.Current):
 		return "", errors.Join(errors.New("the node has not got the certificate"), failure)
 	case !bytes.Equal(o.certificate(), after.Current):

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -88,7 +89,7 @@ func TestOnlyMemberRefusesWhatCostsItsServiceOrItsData(t *testing.T) {
 	refuses := func(operation string, parameters any, why string) {
 		t.Helper()
 		err := m.ask(operation, parameters)
-		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), why) || len(node.Notices(m.Root)) > 0 {
+		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(hints.Render(err), why) || len(node.Notices(m.Root)) > 0 {
 			t.Errorf("%s: got %v with the notices %q, want a refusal with %q", operation, err, node.Notices(m.Root), why)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -171,13 +172,13 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 	s.Credentials = new(credential.ReadState(n.Root))
 	var err error
 	if s.Slots, err = worker.SlotsAt(n.Root); err != nil {
-		s.SlotsProblem = err.Error()
+		s.SlotsProblem = hints.Render(err)
 	}
 	if !p.Raft {
 		return s, nil
 	}
 	if s.Raft, err = n.inspect(ctx); err != nil {
-		s.Problem = err.Error()
+		s.Problem = hints.Render(err)
 	}
 	if read, err := n.Data(ctx, raftdata.Request{Step: raftdata.ReadKeys}); err == nil {
 		s.Keys = read.Keys

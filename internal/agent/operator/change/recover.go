@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -62,7 +63,7 @@ func (o *operation) recover(ctx context.Context, p messages.RecoverParameters) (
 		return "", operator.Errorf(operator.Refused, "recover another member, or restore a backup",
 			"this node has no Raft data, or was removed from its cluster")
 	case data.NoRoom != "" && !p.NoCopy:
-		return "", refused(errors.New(data.NoRoom))
+		return "", refused(hints.With(errors.New(data.NoRoom), data.NoRoomHint))
 	case !slices.ContainsFunc(p.Peers, isOwn):
 		return "", operator.Errorf(operator.Refused, "run the recovery again",
 			"the peers do not include this node, which is %s at %s", own.ID, own.Address)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
@@ -112,8 +111,9 @@ func (n *Node) configure(ctx context.Context) error {
 // awaitConfigure returns the result of hostcheck configure, which it starts unless it runs or has succeeded.
 func (n *Node) awaitConfigure(ctx context.Context) error {
 	err := n.Units.Run(ctx, configureUnit)
-	if reason, _ := os.ReadFile(n.path(check.ConfigureErrorPath)); err != nil && len(reason) > 0 {
-		err = hints.With(errors.New(strings.TrimSpace(string(reason))), "imagebuild node logs --unit "+configureUnit+" shows more")
+	if record, _ := os.ReadFile(n.path(check.ConfigureErrorPath)); err != nil && len(record) > 0 {
+		failure := check.DecodeConfigureFailure(record)
+		err = hints.With(hints.With(errors.New(failure.Message), failure.Hint), "imagebuild node logs --unit "+configureUnit+" shows more")
 	}
 	return err
 }

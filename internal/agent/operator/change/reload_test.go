@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -193,7 +194,7 @@ func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
 			for _, change := range changes {
 				err = errors.Join(err, change.Err)
 			}
-			if (err == nil) != (c.failure == "") || !strings.Contains(fmt.Sprint(err), c.failure) || s.documents() != c.want {
+			if (err == nil) != (c.failure == "") || !strings.Contains(hints.Render(err), c.failure) || s.documents() != c.want {
 				t.Errorf("the nodes use %q after: %v", s.documents(), err)
 			}
 		})
@@ -258,7 +259,7 @@ func TestReloadReportsTheWarningsOfItsOutcome(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(changes[0].Result.Summary, changes[0].Err); !strings.Contains(got, want) || strings.Count(got, "warning") != 1 {
+		if got := fmt.Sprint(changes[0].Result.Summary, " ", hints.Render(changes[0].Err)); !strings.Contains(got, want) || strings.Count(got, "warning") != 1 {
 			t.Errorf("%s: got %q", file, got)
 		}
 	}
@@ -310,7 +311,7 @@ func TestCredentialsNeedAnAdminAKnownNameAndThisRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(changes[0].Err); !strings.Contains(got, want) || strings.Contains(got, "hush") {
+		if got := hints.Render(changes[0].Err); !strings.Contains(got, want) || strings.Contains(got, "hush") {
 			t.Errorf("got %s, want %q", got, want)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -48,7 +49,7 @@ func TestServerIsNotStoppedWhileItsSealFails(t *testing.T) {
 	for _, op := range []string{operator.Restart, operator.Reboot} {
 		insist := messages.StopParameters{RiskQuorum: true}
 		_, err := nodeclient.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, insist, nodeclient.Options{})
-		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), reason) {
+		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(hints.Render(err), reason) {
 			t.Errorf("%v: got %v, want a refusal", op, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -53,7 +54,7 @@ func requireRefusedStops(t *testing.T, hasLeader bool) {
 	const reason = "nobody can unseal it after a stop"
 	for _, op := range []string{operator.Restart, operator.Reboot} {
 		_, err := nodeclient.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, messages.StopParameters{}, nodeclient.Options{})
-		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), reason) {
+		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(hints.Render(err), reason) {
 			t.Errorf("%v: got %v, want a refusal", op, err)
 		}
 	}

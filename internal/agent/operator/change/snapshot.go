@@ -46,7 +46,7 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 	case err != nil:
 		return none, err
 	case result != nil && result.Error != "":
-		return none, errors.New(result.Error)
+		return none, hints.With(errors.New(result.Error), result.Hint)
 	case result == nil, failure != nil && !anyFailed(*result): // the result is that of an earlier run
 		return none, hints.With(errors.Join(errors.New("the snapshot did not finish"), failure), hint)
 	case !result.Active:

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -124,7 +125,7 @@ func (s *slottedSite) expect(role operator.Role, u nodeops.Upgrade, want, reboot
 	}
 	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Minute, Pace: 10 * time.Millisecond}
 	changes, err := r.Upgrade(s.t.Context(), nodes, u)
-	got := fmt.Sprintln(err)
+	got := fmt.Sprintln(err, hints.Of(err))
 	for _, c := range changes {
 		if c.Err != nil {
 			c.Result.Summary = string(operator.ErrorOf(c.Err).Code) + ": " + operator.ErrorOf(c.Err).Message
@@ -294,8 +295,8 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 		ended <- err
 	}()
 	<-writing
-	if err := forget(); err == nil || !strings.Contains(err.Error(), `"test-operator" is staging`) ||
-		!strings.Contains(err.Error(), "node cancel-upgrade") {
+	if err := forget(); err == nil || !strings.Contains(hints.Render(err), `"test-operator" is staging`) ||
+		!strings.Contains(hints.Render(err), "node cancel-upgrade") {
 		t.Errorf("the refusal is %v", err)
 	}
 	if c := cancel(uploader); c.Err == nil || operator.ErrorOf(c.Err).Code != operator.Forbidden {
@@ -307,7 +308,7 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	if err := forget(); err != nil {
 		t.Errorf("the node is still busy: %v", err)
 	}
-	if err := <-ended; err == nil || !strings.Contains(err.Error(), `cancelled by "test-admin"`) {
+	if err := <-ended; err == nil || !strings.Contains(hints.Render(err), `cancelled by "test-admin"`) {
 		t.Errorf("the staging has ended with %v", err)
 	}
 	if m.Boot(true, s.old); m.state().Staged != nil || m.node.has(slot.StagedPath) {
@@ -333,7 +334,7 @@ func TestCancelEndsNoOtherOperation(t *testing.T) {
 	if c := r.Cancel(t.Context(), admin)[0]; c.Err != nil || !strings.HasPrefix(c.Result.Summary, "no staging is running") {
 		t.Errorf("got %+v", c)
 	}
-	if err := r.Forget(t.Context(), admin)[0].Err; err == nil || !strings.Contains(err.Error(), "another operation is changing") {
+	if err := r.Forget(t.Context(), admin)[0].Err; err == nil || !strings.Contains(hints.Render(err), "another operation is changing") {
 		t.Errorf("the refusal is %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -188,7 +189,7 @@ func TestInvalidQueriesAreRefusedWithAHint(t *testing.T) {
 		{Since: "yesterday"}, {Since: "1h", Until: "2h"}, {Priority: "loud"}, {Lines: -1}, {Lines: maxLines + 1},
 		{Follow: true, Until: "1m"}, {Follow: true, Since: "1m", Lines: 1},
 	} {
-		if err := q.Validate(); err == nil || !strings.Contains(err.Error(), "hint:") {
+		if err := q.Validate(); err == nil || !strings.Contains(hints.Render(err), "hint:") {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}

@@ -140,7 +140,7 @@ func (p Prober) destination(ctx context.Context, d node.Destination, clusterCA s
 	}
 	through, err := proxyFor(d)
 	if err != nil {
-		a.Step, a.Problem = "proxy", err.Error()
+		a.Step, a.Problem = "proxy", hints.Render(err)
 		return []Attempt{a}
 	}
 	host := d.Host
@@ -193,7 +193,7 @@ func (p Prober) connect(ctx context.Context, a Attempt, d node.Destination, thro
 		a.Step = "proxy"
 		_ = conn.SetDeadline(time.Now().Add(2 * p.Timeout)) // for the tunnel and the handshake
 		if err := proxy.Tunnel(ctx, conn, through, net.JoinHostPort(d.Host, d.Port)); err != nil {
-			a.Problem, a.Hint = hints.Split(err.Error())
+			a.Problem, a.Hint = hints.Line(err), hints.Of(err)
 			return a
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
@@ -72,7 +73,7 @@ func (c Collector) collect(ctx context.Context, call *worker.Call, _ struct{}) (
 			err = write(ctx, call)
 		}
 		if err != nil {
-			result.Problems = append(result.Problems, fmt.Sprintf("%s: %v", name, err))
+			result.Problems = append(result.Problems, fmt.Sprintf("%s: %v", name, hints.Render(err)))
 		}
 	}
 	for _, f := range supportFiles {

@@ -256,7 +256,7 @@ func TestOnlyValidCertificatesAreAccepted(t *testing.T) {
 	} {
 		_, err := rawClient(t, n, c.certificate).hello()
 		if answered := errors.As(err, new(*operator.Error)); err == nil || answered == (c.want == handshake) ||
-			!strings.Contains(err.Error(), c.want) {
+			!strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
@@ -294,7 +294,7 @@ func TestNodeWithWrongClockAcceptsCertificateForItsTime(t *testing.T) {
 		t.Error(err)
 	}
 	_, err := site.Client(n, operator.Admin).Hello(t.Context())
-	if err == nil || !strings.Contains(err.Error(), "clock shows "+time.Now().Add(skew).UTC().Format("2006")) {
+	if err == nil || !strings.Contains(hints.Render(err), "clock shows "+time.Now().Add(skew).UTC().Format("2006")) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -392,7 +392,7 @@ func TestAnswerCarriesItemsDataAndHints(t *testing.T) {
 	c := site.Client(n, operator.Reader)
 	_, err := nodeclient.Call[any](t.Context(), c, operator.Support, nil, nodeclient.Options{Data: &data,
 		Progress: func(s string) { seen += s }, Item: func(item json.RawMessage) error { seen += string(item); return nil }})
-	if got := seen + fmt.Sprint(err); got != `a\x1b[2Jb7disk \x1b full`+"\n  hint: free some space" || !bytes.Equal(data.Bytes(), file) {
+	if got := seen + hints.Render(err); got != `a\x1b[2Jb7disk \x1b full`+"\n  hint: free some space" || !bytes.Equal(data.Bytes(), file) {
 		t.Errorf("got %q and %d bytes", got, data.Len())
 	}
 	os.Remove(n.Socket("support"))

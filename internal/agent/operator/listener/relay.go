@@ -34,7 +34,7 @@ func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Orde
 	}
 	if err != nil {
 		return operator.Errorf(operator.Unavailable, "look at the logs of hostcheck-operator-"+op.Worker+".socket",
-			"cannot reach the unit that executes %s: %v", op.Name, err)
+			"cannot reach the unit that executes %s: %w", op.Name, err)
 	}
 	events, ended := make(chan operator.Event), make(chan error, 1)
 	reading, stop := context.WithCancel(context.Background())
@@ -79,7 +79,7 @@ func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Orde
 			}
 		case err := <-ended:
 			return operator.Errorf(operator.Failed, "look at the node's status, and at the logs of hostcheck-operator-"+
-				op.Worker+"@", "the unit that executes %s has ended: %v", op.Name, err)
+				op.Worker+"@", "the unit that executes %s has ended: %w", op.Name, err)
 		case <-left:
 			present, left = false, nil
 		case <-beat.C:

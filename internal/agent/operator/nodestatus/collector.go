@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
@@ -116,7 +117,7 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	shares.Required = in.Keys.Required()
 	a := answer{Expiry: in.Exporter.Expiring(), Shares: shares}
 	if err := errors.Join(err, unknown); err != nil {
-		a.Problem = fmt.Sprintf("%.1000s", err)
+		a.Problem = fmt.Sprintf("%.1000s", hints.Render(err))
 	}
 	id, _ := agent.ReadIdentity(filepath.Join(in.Root, node.IdentityPath)) // The worker reports the error.
 	a.Backups = backupapi.Memory{Root: in.Root}.Status(id.Snapshot)

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -108,8 +107,11 @@ func unlessAbsent(err error) error {
 }
 
 func (r Reader) configuration(_ context.Context, s *operator.NodeStatus) error {
-	failure, failureErr := text.ReadFile(r.path(check.ConfigureErrorPath))
-	s.ConfigureError = fmt.Sprintf("%.4000s", strings.TrimSpace(string(failure)))
+	record, failureErr := text.ReadFile(r.path(check.ConfigureErrorPath))
+	failure := check.DecodeConfigureFailure(record)
+	s.ConfigureError = fmt.Sprintf("%.4000s", failure.Text)
+	s.ConfigureMessage = fmt.Sprintf("%.4000s", failure.Message)
+	s.ConfigureHint = fmt.Sprintf("%.4000s", failure.Hint)
 	id, err := agent.ReadIdentity(r.path(node.IdentityPath))
 	s.Cluster, s.APIAddr, s.ConfigDigest = id.ClusterName, id.APIAddr, id.ConfigDigest
 	return errors.Join(unlessAbsent(failureErr), unlessAbsent(err))

@@ -29,7 +29,7 @@ func (n Node) announce(ctx context.Context, call *worker.Call, p messages.Announ
 	r := &record{Announcement: binding.Announcement{Change: p.Change, By: call.Client.Name, Until: until}, Before: now}
 	policies, err := n.prepare(r)
 	if err != nil {
-		return "", operator.Errorf(operator.Refused, "make the change without an announcement, and then unlock the node", "%v", err)
+		return "", operator.Errorf(operator.Refused, "make the change without an announcement, and then unlock the node", "%w", err)
 	}
 	if err := n.endAll(ctx); err != nil {
 		return "", err

@@ -31,7 +31,7 @@ func changing[P any](node Node, run func(Node, context.Context, *worker.Call, P,
 		defer lock.Close()
 		now, err := n.readBoot()
 		if err != nil {
-			return outcome, operator.Errorf(operator.Refused, "correct that, and reboot the node", "%v", err)
+			return outcome, operator.Errorf(operator.Refused, "correct that, and reboot the node", "%w", err)
 		}
 		if n.mayFallBack() {
 			return outcome, operator.Errorf(operator.Refused, "wait until it is permanent, or until the node has fallen back",

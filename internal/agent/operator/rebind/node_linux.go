@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node/binding"
@@ -107,11 +108,11 @@ func (n Node) lock(ctx context.Context) (*os.File, error) {
 func (n Node) publish(problem error) error {
 	var s binding.Status
 	if problem != nil {
-		s.Problem = problem.Error()
+		s.Problem = hints.Render(problem)
 	}
 	now, err := n.readBoot()
 	if err != nil {
-		s.Obstacle = err.Error()
+		s.Obstacle = hints.Render(err)
 	}
 	for _, p := range n.partitions() {
 		s.Locked = s.Locked || p.locked

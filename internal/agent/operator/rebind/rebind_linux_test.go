@@ -2,7 +2,6 @@ package rebind_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/eventlog"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -54,7 +54,7 @@ func requireBoundTo(t *testing.T, m *rebindtest.Machine, f firmware) {
 
 func requireError(t *testing.T, err error, want string) {
 	t.Helper()
-	if !strings.Contains(fmt.Sprint(err), want) {
+	if !strings.Contains(hints.Render(err), want) {
 		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }

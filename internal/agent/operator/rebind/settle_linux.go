@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Settle finishes an announced change that has happened, ends an announcement that has expired, and writes the status.
@@ -133,7 +135,7 @@ func (n Node) checkAuthorities(r *record, now boot) error {
 func (n Node) takeSharesAlong(ctx context.Context, interimPCRs ...string) (follow bool) {
 	err := n.RebindShares(ctx, usualPCRs, interimPCRs...)
 	if err != nil {
-		n.Say("the remembered shares do not follow, so the key holders must run imagebuild unseal --remember: %v", err)
+		n.Say("the remembered shares do not follow, so the key holders must run imagebuild unseal --remember: %v", hints.Render(err))
 	}
 	return err == nil
 }

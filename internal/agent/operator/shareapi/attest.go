@@ -12,7 +12,7 @@ import (
 func (n *Node) attest(ctx context.Context, call *worker.Call, p messages.AttestParameters) (messages.Attestation, error) {
 	nonce, err := attest.ParseNonce(p.Nonce)
 	if err != nil {
-		return messages.Attestation{}, operator.Errorf(operator.Malformed, "", "%v", err)
+		return messages.Attestation{}, operator.Errorf(operator.Malformed, "", "%w", err)
 	}
 	if n.Quote == nil {
 		return messages.Attestation{}, nil

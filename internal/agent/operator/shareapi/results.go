@@ -92,7 +92,7 @@ func (n *Node) checkRoom() error {
 		err = atomicfile.WriteFile(probe, make([]byte, keyshares.MaxEnvelope), 0o600, atomicfile.Durable)
 	}
 	if err != nil {
-		return operator.Errorf(operator.Refused, roomHint, "the active node could not keep the result: %v", err)
+		return operator.Errorf(operator.Refused, roomHint, "the active node could not keep the result: %w", err)
 	}
 	return os.Remove(probe)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 )
@@ -39,7 +40,7 @@ func (n *Node) seal(ctx context.Context, _ *worker.Call, p messages.SealParamete
 	if p.Data {
 		s.Data, err = n.readKeys(ctx)
 		if err != nil {
-			s.DataProblem = err.Error()
+			s.DataProblem = hints.Render(err)
 		}
 	}
 	return s, nil

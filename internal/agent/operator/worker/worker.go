@@ -110,7 +110,7 @@ func (c *Call) readOrder() error {
 	input := bufio.NewReaderSize(c.conn, 2*operator.MaxRequest)
 	line, err := input.ReadSlice('\n')
 	if err != nil && (!errors.Is(err, io.EOF) || len(line) == 0) {
-		return operator.Errorf(operator.Malformed, "", "cannot read the order: %v", err)
+		return operator.Errorf(operator.Malformed, "", "cannot read the order: %w", err)
 	}
 	c.Upload = input
 	return operator.Decode(line, &c.Order)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
@@ -79,7 +80,7 @@ var errorKinds = map[string]error{
 }
 
 func recordError(err error) *recordedError {
-	out := &recordedError{Kind: "other", Text: secrets.Redact(err.Error())}
+	out := &recordedError{Kind: "other", Text: secrets.Redact(hints.Render(err))}
 	for kind, target := range errorKinds {
 		if errors.Is(err, target) {
 			out.Kind = kind

@@ -221,7 +221,7 @@ func (s Signer) awaitCluster(ctx context.Context, nodes []*nodeclient.Node, t te
 		if err == nil || needsPeople || isFinal || attempt.Last() {
 			break
 		}
-		if obstacle, _ := hints.Split(err.Error()); obstacle != said {
+		if obstacle := hints.Line(err); obstacle != said {
 			said = obstacle
 			s.Say("Waiting for the cluster, to check its intermediate CA: " + page.Printable(obstacle))
 		}

@@ -2,7 +2,6 @@ package certify
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -60,7 +60,7 @@ func TestNoMachineIsAcceptedBesideAStranger(t *testing.T) {
 		s.addWithSerial(stated, "")
 		accepted, err := s.recognise(time.Minute, "CZ2D1A07XK", "CZ2D1A09PB")
 		wantError(t, err, want)
-		if len(accepted) > 0 || strings.Contains(fmt.Sprint(err), "STRANGER1") {
+		if len(accepted) > 0 || strings.Contains(hints.Render(err), "STRANGER1") {
 			t.Errorf("%q: %d machines are accepted: %v", stated, len(accepted), err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 	"github.com/strongroom/strongroom/internal/platform/publish"
@@ -30,7 +31,7 @@ func TestArchitecture(t *testing.T) {
 	} {
 		r.Image.Architecture = image
 		for _, c.InstanceType = range others {
-			if _, err := awspublish.Publish(t.Context(), clients(server), c, r); err == nil || !strings.Contains(err.Error(), "aws.instance_type: "+c.InstanceType+" is for ") {
+			if _, err := awspublish.Publish(t.Context(), clients(server), c, r); err == nil || !strings.Contains(hints.Render(err), "aws.instance_type: "+c.InstanceType+" is for ") {
 				t.Errorf("%s for an image for %s: %v", c.InstanceType, image, err)
 			}
 		}

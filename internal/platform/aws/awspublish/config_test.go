@@ -1,7 +1,6 @@
 package awspublish
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -22,7 +22,7 @@ func TestErrorDoesNotQuoteTheOutputOfACredentialProcess(t *testing.T) {
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	t.Setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
 	_, err := must.Get(Connect(t.Context(), "eu-central-1")).EC2.DescribeImages(t.Context(), &ec2.DescribeImagesInput{})
-	if got := fmt.Sprint(err); strings.Contains(got, "hunter2") || !strings.Contains(got, "credential_process") {
+	if got := hints.Render(err); strings.Contains(got, "hunter2") || !strings.Contains(got, "credential_process") {
 		t.Error(got)
 	}
 }

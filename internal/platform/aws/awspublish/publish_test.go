@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 	"github.com/strongroom/strongroom/internal/platform/publish"
@@ -295,7 +296,7 @@ func TestFailures(t *testing.T) {
 				t.Fatalf("got %+v", got)
 			}
 			for _, s := range tt.says {
-				if !strings.Contains(err.Error(), s) {
+				if !strings.Contains(hints.Render(err), s) {
 					t.Errorf("does not say %q: %v", s, err)
 				}
 			}
@@ -359,7 +360,7 @@ func TestFailureOfASlowAccount(t *testing.T) {
 	}
 	file, _ := disk(t)
 	_, err := awspublish.Publish(t.Context(), clients(server), config(), request(file))
-	if err == nil || strings.Contains(err.Error(), "remove it manually") || inventory(server) != "1 1 0 0" {
+	if err == nil || strings.Contains(hints.Render(err), "remove it manually") || inventory(server) != "1 1 0 0" {
 		t.Errorf("got %v; left %s", err, inventory(server))
 	}
 }

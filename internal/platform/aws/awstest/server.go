@@ -21,6 +21,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // BlockSize of the EBS direct APIs.
@@ -154,7 +156,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		refused, ok := err.(refusal)
 		if !ok {
-			refused = refusal{http.StatusBadRequest, "ValidationError", err.Error()}
+			refused = refusal{http.StatusBadRequest, "ValidationError", hints.Render(err)}
 		}
 		if refused.code == "ValidationError" {
 			s.t.Errorf("%s: %s", action, refused.text)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/azure/azurepublish"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 )
@@ -217,11 +218,11 @@ func TestFailures(t *testing.T) {
 				t.Fatalf("got %+v", got)
 			}
 			for _, s := range tt.says {
-				if !strings.Contains(err.Error(), s) {
+				if !strings.Contains(hints.Render(err), s) {
 					t.Errorf("does not say %q: %v", s, err)
 				}
 			}
-			if strings.Contains(err.Error(), "SIGNATURE") {
+			if strings.Contains(hints.Render(err), "SIGNATURE") {
 				t.Errorf("the permission to write is shown: %v", err)
 			}
 			if g.left() != tt.left {
@@ -247,7 +248,7 @@ func TestCancel(t *testing.T) {
 		return 0
 	}
 	_, err := azurepublish.Publish(ctx, g.clients(), config(), r)
-	if err == nil || !strings.Contains(err.Error(), "was removed") || strings.Contains(err.Error(), "SIGNATURE") || g.left() != "0 0 0 0" {
+	if err == nil || !strings.Contains(err.Error(), "was removed") || strings.Contains(hints.Render(err), "SIGNATURE") || g.left() != "0 0 0 0" {
 		t.Errorf("got %v; left %s", err, g.left())
 	}
 }
@@ -326,7 +327,7 @@ func TestScaleSetThatUpgradesItsMachinesGetsNoNewImage(t *testing.T) {
 		at(g.there["virtualMachineScaleSets/vault-nodes"], "properties", "upgradePolicy").(map[string]any)["mode"] = mode
 		r.Image.Version = "1.5.0"
 		_, err := azurepublish.Publish(t.Context(), g.clients(), config(), r)
-		if !strings.Contains(fmt.Sprint(err), "has the upgrade policy "+mode) || strings.Contains(g.wrote(), "virtualMachineScaleSets.patch") {
+		if !strings.Contains(hints.Render(err), "has the upgrade policy "+mode) || strings.Contains(g.wrote(), "virtualMachineScaleSets.patch") {
 			t.Errorf("%s: got %v after %s", mode, err, g.wrote())
 		}
 	}

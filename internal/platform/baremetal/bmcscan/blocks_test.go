@@ -8,6 +8,7 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
@@ -66,7 +67,7 @@ func TestWhatIsUnknownIsNamedAndNotGuessed(t *testing.T) {
 	m.Ports = nil
 	m.Disks = append(m.Disks, m.Disks[0])
 	text, err := render([]found{m}, login)
-	if strings.Count(fmt.Sprint(err), "hint: add") != 2 || strings.Count(text, "is missing") != 2 {
+	if strings.Count(hints.Render(err), "hint: add") != 2 || strings.Count(text, "is missing") != 2 {
 		t.Errorf("%v with:\n%s", err, text)
 	}
 }

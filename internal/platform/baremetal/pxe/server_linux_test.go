@@ -13,6 +13,7 @@ import (
 
 	"github.com/insomniacslk/dhcp/dhcpv4"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
@@ -191,7 +192,7 @@ func TestListenExplainsWhatIsWrong(t *testing.T) {
 		"idle":   "is down",
 	} {
 		config.Interface = name
-		if _, err := Listen(config); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Listen(config); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -43,8 +43,7 @@ func (s *server) arm(ctx context.Context, w *installWindow) error {
 		if i == 0 || refusals[len(refusals)-1].Error() != err.Error() {
 			refusals = append(refusals, err)
 		}
-		reason, _ := hints.Split(err.Error())
-		w.say(fmt.Sprintf("cannot use %s: %s", method.words, reason))
+		w.say(fmt.Sprintf("cannot use %s: %s", method.words, hints.Line(err)))
 		s.disarm(ctx, w)
 	}
 	err = errors.Join(refusals...)
@@ -87,7 +86,7 @@ func (s *server) disarm(ctx context.Context, w *installWindow) {
 	defer cancel()
 	base := s.base(w.machine, redfish.Medium)
 	if err := errors.Join(bootErr, w.bmc.Eject(ejecting, "http:"+base), w.bmc.Eject(ejecting, "https:"+base)); err != nil {
-		w.say("warning: the one-time boot or the virtual medium may still be set: " + err.Error())
+		w.say("warning: the one-time boot or the virtual medium may still be set: " + hints.Render(err))
 	}
 }
 

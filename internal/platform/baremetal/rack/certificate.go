@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -119,7 +120,7 @@ func (m *machine) tryToCertify(ctx context.Context, n *operator.NodeStatus) stri
 	signed, err := m.certify(ctx)
 	switch {
 	case err != nil:
-		return readiness.Explain(n, "cannot start the node with a certificate yet: "+err.Error())
+		return readiness.Explain(n, "cannot start the node with a certificate yet: "+hints.Render(err))
 	case signed || n.ConfigureError == "":
 		return "the node is starting with its certificate"
 	}

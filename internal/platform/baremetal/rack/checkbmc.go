@@ -65,7 +65,7 @@ func (c *checker) connect(ctx context.Context, m *machine) (*redfish.Machine, er
 	// A replay makes no handshake, so it cannot find by itself what was wrong with a certificate.
 	distrust, _ := preflight.Observe(c.recording, "certificate of "+m.Name, func() (string, error) {
 		if errors.Is(err, redfish.ErrCertificate) {
-			return err.Error(), nil
+			return hints.Render(err), nil
 		}
 		return "", nil
 	})
@@ -120,8 +120,7 @@ func checkMethods(r *preflight.Report, m *machine, known bootHistory) []bootMeth
 		detail += "; the first has worked before"
 	}
 	if err := m.hardware.MediaErr; err != nil {
-		reason, _ := hints.Split(err.Error())
-		detail += "; virtual media cannot be used: " + reason
+		detail += "; virtual media cannot be used: " + hints.Line(err)
 	}
 	if m.hardware.VerifiesMedia {
 		detail += "; over HTTPS, the BMC requires a media_certificate that it trusts"
@@ -149,8 +148,7 @@ func (c *checker) checkSecureBoot(ctx context.Context, r *preflight.Report, m *m
 	enrols := signed && m.BMC.SecureBoot != "leave"
 	switch {
 	case err != nil:
-		reason, _ := hints.Split(err.Error())
-		r.Unknown(check, errors.New(reason), byHand)
+		r.Unknown(check, errors.New(hints.Line(err)), byHand)
 		return
 	case !enforced && !enrols:
 		r.Pass(check, "it is off, so the firmware starts any installer")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
@@ -127,7 +128,7 @@ func (w *installWindow) recordErasureFinished(m install.Message) {
 	w.say("its disk is erased")
 	path := w.erasurePath(r.Finished.Format(erasureTime))
 	if err := r.write(path); err != nil {
-		w.say(fmt.Sprintf("warning: %v\n%s", err, r.marshal()))
+		w.say(fmt.Sprintf("warning: %v\n%s", hints.Render(err), r.marshal()))
 		return
 	}
 	if continues {

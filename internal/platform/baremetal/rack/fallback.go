@@ -72,8 +72,7 @@ func (s *server) awaitOrGiveWay(ctx context.Context, w *installWindow) (next boo
 				w.trial.failed = append(w.trial.failed, w.trial.method)
 				return true, nil
 			}
-			reason, _ := hints.Split(refusal.Error())
-			w.say("it is not restarted for the next boot method: " + reason)
+			w.say("it is not restarted for the next boot method: " + hints.Line(refusal))
 		}
 	}
 	if errors.Is(err, errNoCall) { // The firmware may only be slow.

@@ -3,6 +3,7 @@ package rack
 import (
 	"context"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
 )
 
@@ -21,7 +22,7 @@ func (s *server) admission(ctx context.Context, w *installWindow) (_ redfish.Adm
 	}
 	admission, err := w.bmc.Admits(ctx, s.certificate)
 	if lacking(err) {
-		w.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
+		w.say("notice: the Secure Boot certificate was not enrolled: " + hints.Render(err))
 		return admission, false, nil
 	}
 	return admission, err == nil, err
@@ -59,7 +60,7 @@ func (s *server) needsEnrolment(ctx context.Context, w *installWindow) (bool, er
 func (s *server) enrol(ctx context.Context, w *installWindow) error {
 	changed, err := w.bmc.Enrol(ctx, s.certificate)
 	if lacking(err) {
-		w.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
+		w.say("notice: the Secure Boot certificate was not enrolled: " + hints.Render(err))
 		return nil
 	}
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
@@ -142,7 +143,7 @@ func TestSwappedHardwareIsRefusedWithAnyOneWitness(t *testing.T) {
 			silence(s)
 			s.swapHardware()
 			err := s.up()
-			if wantError(t, err, want); strings.Contains(err.Error(), "rack replace") {
+			if wantError(t, err, want); strings.Contains(hints.Render(err), "rack replace") {
 				t.Errorf("the hint leads to harm: %v", err)
 			}
 			wantError(t, s.Erase(t.Context(), Erasure{Name: "m1", Abandon: true, Confirm: yes}), want)

@@ -132,7 +132,7 @@ func (s *server) serveInstaller(w http.ResponseWriter, r *http.Request) {
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // An invalid address is in no network.
 	reply, err := s.answer(message, from.Addr().Unmap(), nodekey.Fingerprint(r.TLS.PeerCertificates[0]))
 	if err != nil {
-		reply = install.Reply{Refusal: err.Error()}
+		reply = install.Reply{Refusal: hints.Render(err)}
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(reply) // An installer that misses the reply asks again.
@@ -150,7 +150,7 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 		return install.Reply{}, errUnexpected
 	}
 	if err := w.recognize(m, from); err != nil {
-		w.say(fmt.Sprintf("refused an installer at %s: %v", from, err))
+		w.say(fmt.Sprintf("refused an installer at %s: %v", from, hints.Render(err)))
 		return install.Reply{}, errUnexpected
 	}
 	w.mu.Lock()
@@ -163,7 +163,7 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 	case w.installer != key || w.disputed:
 		w.disputed = true
 		if err := w.forgetTicket(); err != nil {
-			w.say(err.Error())
+			w.say(hints.Render(err))
 		}
 		notify(w.alarm, hints.With(fmt.Errorf("a second installer, at %s, claims to be this machine", from),
 			"unless the machine has restarted, somebody imitates it; if its secrets were sent, revoke them"))

@@ -290,8 +290,7 @@ func dialFailed(err error) bool {
 
 // unasked is the error for a machine that is on, and whose node could not be asked.
 func (m *machine) unasked() error {
-	reason, _ := hints.Split(m.nodeErr.Error())
-	return hints.With(fmt.Errorf("it may be a running node, because %s could not be asked: %s", m.Address, reason),
+	return hints.With(fmt.Errorf("it may be a running node, because %s could not be asked: %s", m.Address, hints.Line(m.nodeErr)),
 		"correct the address, the name server or this computer's network, and try again")
 }
 

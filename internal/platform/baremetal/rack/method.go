@@ -146,6 +146,6 @@ func (m *machine) noteMethod(worked bool) {
 		err = bootHistoryFormat.WriteFile(m.bootHistoryPath(), e, 0o644)
 	}
 	if err != nil {
-		m.say("warning: cannot record the boot method: " + err.Error())
+		m.say("warning: cannot record the boot method: " + hints.Render(err))
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
@@ -405,7 +406,7 @@ func (p *play) run() (succeeded bool) {
 	}
 	p.locked(func() {
 		innocent := slices.Contains([]string{"none", "interruption", "killed"}, p.mistake)
-		secondCluster := err != nil && strings.Contains(err.Error(), "second cluster")
+		secondCluster := err != nil && strings.Contains(hints.Render(err), "second cluster")
 		if innocent && !p.troubled && !p.lostState && err != nil && !secondCluster {
 			p.harm(harmRefusal, "the rack is healthy, and the inventory is right")
 		}
@@ -467,10 +468,10 @@ func (p *play) nextCommand(err error) (command, bool) {
 		return command{}, false
 	case p.mistake == "interruption" || p.mistake == "killed":
 		return p.command, true
-	case strings.Contains(err.Error(), "--restart"):
+	case strings.Contains(hints.Render(err), "--restart"):
 		return command{verb: "up", restart: true}, true
-	case replaceHint.MatchString(err.Error()):
-		return command{verb: "replace", name: replaceHint.FindStringSubmatch(err.Error())[1]}, true
+	case replaceHint.MatchString(hints.Render(err)):
+		return command{verb: "replace", name: replaceHint.FindStringSubmatch(hints.Render(err))[1]}, true
 	}
 	return command{}, false
 }

@@ -29,6 +29,7 @@ type Step struct {
 	Action  Action   `json:"action"`
 	Detail  string   `json:"detail"` // for Blocked, the error with its hint
 	Notices []string `json:"notices,omitempty"`
+	Err     error    `json:"-"` // for Blocked
 }
 
 // Selection names the machines of "plan" and "up".
@@ -73,7 +74,8 @@ func stepsOf(machines []*machine, decisions map[*machine]decision, assets *insta
 		d := decisions[m]
 		step := Step{Name: m.Name, Action: d.action, Detail: d.detail, Notices: m.notices()}
 		if d.action == Blocked {
-			step.Detail = d.err.Error()
+			step.Err = d.err
+			step.Detail = hints.Render(d.err)
 		}
 		if d.action == Install && m.enrols(assets) {
 			step.Detail += ", and gets the Secure Boot certificate if the BMC can enrol it"

@@ -102,7 +102,7 @@ func (r *Rack) serve(assets *installAssets, machines []*machine) (_ *server, err
 	}
 	address, _ := netip.AddrFromSlice(bound.To4()) // The proxy ignores an invalid address.
 	proxy, err := pxe.Listen(pxe.Config{Interface: settings.Interface, Address: address, Boot: s.offer,
-		Files: tftpFiles{s}, Log: slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+		Files: tftpFiles{s}, Log: slog.New(hints.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	if err != nil {
 		return nil, err
 	}

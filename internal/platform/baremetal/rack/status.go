@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
 
@@ -44,12 +45,12 @@ func (m *machine) status() Status {
 	s := Status{Name: m.Name, Address: m.Address, Power: strings.ToLower(string(m.hardware.Power)), Notices: m.notices()}
 	for _, err := range []error{m.recordErr, m.bmcErr, m.checkIdentity()} {
 		if err != nil {
-			s.Problems = append(s.Problems, err.Error())
+			s.Problems = append(s.Problems, hints.Render(err))
 		}
 	}
 	if m.node == nil {
 		if !m.off() {
-			s.Problems = append(s.Problems, "cannot ask the node: "+m.nodeErr.Error())
+			s.Problems = append(s.Problems, "cannot ask the node: "+hints.Render(m.nodeErr))
 		}
 		return s
 	}

@@ -45,8 +45,7 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 		err := m.up(ctx, s, turns, decisions[m])
 		m.verified = err == nil
 		if err != nil && ctx.Err() == nil && len(machines) > 1 {
-			reason, _ := hints.Split(err.Error())
-			m.say("failed: " + reason)
+			m.say("failed: " + hints.Line(err))
 		}
 		return err
 	})
@@ -74,7 +73,7 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, d deci
 		m.say("notice: " + notice)
 	}
 	if m.bmcErr != nil {
-		m.say("notice: " + m.bmcErr.Error())
+		m.say("notice: " + hints.Render(m.bmcErr))
 	}
 	var w *installWindow
 	var err error
@@ -272,10 +271,10 @@ func (m *machine) follow(ctx context.Context, s *server, w *installWindow, forme
 		case m.rack.HandsOver && w == nil && refusesClient(waiting): // The caller finds out why.
 			return nil
 		case waiting != nil:
-			m.say("cannot ask the node yet: " + waiting.Error())
+			m.say("cannot ask the node yet: " + hints.Render(waiting))
 		case former != "" && n.NodeID == former:
 			waiting = hints.With(fmt.Errorf("the old node still answers at %s", m.Address), "switch its machine off")
-			m.say(waiting.Error())
+			m.say(hints.Render(waiting))
 		case m.checkNode(n) != nil:
 			return m.checkNode(n)
 		default:

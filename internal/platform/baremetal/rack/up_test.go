@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -122,7 +123,7 @@ func TestFailingBMCsAreNamedAndTheOtherMachinesGoOn(t *testing.T) {
 	s.load()
 	err := s.up()
 	wantError(t, err, "4 of 5 machines failed", "m1: BMC", "licence", "m2: BMC", "m3: BMC", "m4: BMC")
-	if strings.Count(err.Error(), "hint: ") < 4 || strings.Contains(err.Error(), "not the password") {
+	if strings.Count(hints.Render(err), "hint: ") < 4 || strings.Contains(hints.Render(err), "not the password") {
 		t.Errorf("a remedy is missing, or the password is shown: %v", err)
 	}
 	if s.machines[4].node() == nil {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/gcp/gcppublish"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -156,7 +157,7 @@ func TestFailures(t *testing.T) {
 				t.Fatalf("got %+v", got)
 			}
 			for _, s := range tt.says {
-				if !strings.Contains(err.Error(), s) {
+				if !strings.Contains(hints.Render(err), s) {
 					t.Errorf("does not say %q: %v", s, err)
 				}
 			}

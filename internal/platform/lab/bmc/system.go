@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const (
@@ -184,7 +186,7 @@ func (s *Server) start() *problem {
 		start.Target = b.Target
 	}
 	if err := s.config.Machine.Start(start); err != nil {
-		return &problem{http.StatusInternalServerError, "InternalError", err.Error()}
+		return &problem{http.StatusInternalServerError, "InternalError", hints.Render(err)}
 	}
 	if s.enforcing = s.secureBoot; s.boot.Enabled == "Once" {
 		s.boot.Enabled, s.boot.Target = "Disabled", "None"

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"syscall"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -49,7 +50,7 @@ type Root struct{ Directory, Hash string }
 func (m Machine) Run(ctx context.Context, roots *Roots, o Options) (restarts bool, err error) {
 	defer func() {
 		if err != nil && ctx.Err() == nil {
-			fmt.Fprintln(o.Console, "The container has stopped:", err)
+			fmt.Fprintln(o.Console, "The container has stopped:", hints.Render(err))
 		}
 	}()
 	kernel, err := m.chooseKernel()

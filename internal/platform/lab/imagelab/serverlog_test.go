@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
@@ -62,7 +63,7 @@ func TestATimeoutNamesAServerThatHasFailedOnce(t *testing.T) {
 			fmt.Fprint(fake.Console, c.console)
 			fake.Stop(qemu.Shutdown{Guest: true, Reason: "guest-reset"}) // It has no disk with a log.
 			err := node.explainServer(t.Context(), t.TempDir(), c.err)
-			if !errors.Is(err, c.err) || strings.Contains(err.Error(), named) != c.want {
+			if !errors.Is(err, c.err) || strings.Contains(hints.Render(err), named) != c.want {
 				t.Errorf("error %v; want %v, and that it contains %q is %t", err, c.err, named, c.want)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image"
@@ -85,7 +86,7 @@ func TestSaveReport(t *testing.T) {
 
 func TestProveImageWithoutImage(t *testing.T) {
 	err := ProveImage(t.Context(), t.TempDir(), Options{}, &strings.Builder{})
-	if err == nil || !strings.Contains(err.Error(), "packer build") {
+	if err == nil || !strings.Contains(hints.Render(err), "packer build") {
 		t.Errorf("error %v, want the hint", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/freeport"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
@@ -48,7 +49,7 @@ func StartTransit(ctx context.Context, dir, program string, authority *Authority
 	err := freeport.Start(func(address string) (output string, err error) {
 		t, err = startTransitAt(ctx, address, dir, program, authority)
 		if err != nil {
-			return err.Error(), err // The error quotes what a server has printed before it exited.
+			return hints.Render(err), err // The error quotes what a server has printed before it exited.
 		}
 		return "", nil
 	})

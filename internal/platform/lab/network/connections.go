@@ -60,12 +60,12 @@ func (n *Network) listenBroadcast(port uint16) (net.PacketConn, error) {
 	var queue waiter.Queue
 	endpoint, err := n.stack.NewEndpoint(udp.ProtocolNumber, ipv4.ProtocolNumber, &queue)
 	if err != nil {
-		return nil, fmt.Errorf("listen on port %d of the lab's network: %s", port, err)
+		return nil, fmt.Errorf("listen on port %d of the lab's network: %s", port, err.String())
 	}
 	endpoint.SocketOptions().SetBroadcast(true)
 	if err := endpoint.Bind(tcpip.FullAddress{NIC: nic, Port: port}); err != nil {
 		endpoint.Close()
-		return nil, fmt.Errorf("listen on port %d of the lab's network: %s", port, err)
+		return nil, fmt.Errorf("listen on port %d of the lab's network: %s", port, err.String())
 	}
 	conn := gonet.NewUDPConn(&queue, endpoint)
 	return conn, n.track(conn)

@@ -43,12 +43,12 @@ func newHostStack() (*hostStack, error) {
 		link: channel.New(queueLength, longestFrame, tcpip.LinkAddress(hostMAC[:])),
 	}
 	if err := s.CreateNIC(nic, ethernet.New(s.link)); err != nil {
-		return nil, fmt.Errorf("create the network interface: %s", err)
+		return nil, fmt.Errorf("create the network interface: %s", err.String())
 	}
 	// Without selective acknowledgements one lost frame costs a slow emulated guest a second.
 	sack := tcpip.TCPSACKEnabled(true)
 	if err := s.SetTransportProtocolOption(tcp.ProtocolNumber, &sack); err != nil {
-		return nil, fmt.Errorf("enable TCP SACK: %s", err)
+		return nil, fmt.Errorf("enable TCP SACK: %s", err.String())
 	}
 	subnet, err := tcpip.NewSubnet(tcpip.AddrFrom4(Subnet.Masked().Addr().As4()), tcpip.MaskFromBytes([]byte{255, 255, 255, 0}))
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *hostStack) addAddress(a netip.Addr) error {
 		AddressWithPrefix: tcpip.AddressWithPrefix{Address: tcpip.AddrFrom4(a.As4()), PrefixLen: bits},
 	}, stack.AddressProperties{})
 	if err != nil {
-		return fmt.Errorf("add address %s: %s", a, err)
+		return fmt.Errorf("add address %s: %s", a, err.String())
 	}
 	s.addresses = append(s.addresses, a)
 	return nil

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // A write to a disk must not change the image, nor another disk on the image.
@@ -48,7 +50,7 @@ func TestDisk(t *testing.T) {
 	if _, err := NewDisk(t.Context(), dir, archive); err == nil || !strings.Contains(err.Error(), "raw, qcow2, vmdk or vhd") {
 		t.Errorf("an archive: %v, want the supported formats", err)
 	}
-	if _, err := NewDisk(t.Context(), dir, filepath.Join(dir, "missing.raw")); err == nil || !strings.Contains(err.Error(), "packer build") {
+	if _, err := NewDisk(t.Context(), dir, filepath.Join(dir, "missing.raw")); err == nil || !strings.Contains(hints.Render(err), "packer build") {
 		t.Errorf("missing image: %v, want the hint", err)
 	}
 }

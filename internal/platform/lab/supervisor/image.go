@@ -78,7 +78,7 @@ func serveConnection(up io.ReadWriter, newLab NewLab) error {
 		return fmt.Errorf("read the options of `lab up`: %w", err)
 	}
 	if err := serve(o, newLab, reader, out); err != nil {
-		out.send(Reply{Done: true, Error: err.Error()})
+		out.send(Reply{Done: true, Error: hints.Render(err)})
 		return err
 	}
 	return nil
@@ -101,8 +101,8 @@ func serve(o upRequest, newLab NewLab, up *bufio.Reader, out *replyWriter) (err 
 	defer logFile.Close()
 	s.progress = newBroadcast()
 	log := slog.New(slog.NewMultiHandler(
-		slog.NewTextHandler(logFile, nil),
-		slog.NewTextHandler(s.progress, &slog.HandlerOptions{ReplaceAttr: withoutTime}),
+		hints.NewTextHandler(logFile, nil),
+		hints.NewTextHandler(s.progress, &slog.HandlerOptions{ReplaceAttr: withoutTime}),
 	))
 	listener, err := listen(o.Dir)
 	if err != nil {
@@ -153,7 +153,7 @@ func (s *imageLab) up(ctx context.Context, up *bufio.Reader, out *replyWriter) e
 	}
 	last := Reply{Done: true, Status: s.status(ctx)}
 	if err != nil {
-		last.Error = err.Error()
+		last.Error = hints.Render(err)
 	}
 	if err := out.send(last); err != nil {
 		return fmt.Errorf("send the status to `lab up`: %w", err)

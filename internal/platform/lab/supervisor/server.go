@@ -97,7 +97,7 @@ func (s server) handle(ctx context.Context, conn io.ReadWriter) {
 	last, err := s.do(ctx, r, out)
 	last.Done = true
 	if err != nil {
-		last.Error = err.Error()
+		last.Error = hints.Render(err)
 	}
 	out.send(last)
 }

@@ -325,7 +325,7 @@ func (f writerFunc) Write(p []byte) (int, error) { f(p); return len(p), nil }
 func TestUpFails(t *testing.T) {
 	dir := labDir(t)
 	status, err := Up(t.Context(), command(t), dir, imagelab.ClusterOptions{Image: "absent"}, io.Discard)
-	if status != nil || err == nil || !strings.Contains(err.Error(), "no image at absent\n  hint: ") {
+	if status != nil || err == nil || !strings.Contains(hints.Render(err), "no image at absent\n  hint: ") {
 		t.Errorf("status %+v, error %v", status, err)
 	}
 	if _, err := Do(t.Context(), dir, Status, "", io.Discard); !errors.Is(err, ErrNoLab) {

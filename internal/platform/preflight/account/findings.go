@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
 )
 
@@ -26,10 +25,15 @@ func (r *Refusal) Error() string {
 			text += fmt.Sprintf(": %.600s", part)
 		}
 	}
-	if r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
-		return hints.Text(text, "the service is failing or busy, so run the check again later")
-	}
 	return text
+}
+
+// ErrorHint is for package hints.
+func (r *Refusal) ErrorHint() string {
+	if r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
+		return "the service is failing or busy, so run the check again later"
+	}
+	return ""
 }
 
 // HasCode reports whether an API has answered with an error code.

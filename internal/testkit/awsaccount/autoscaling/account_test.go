@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/awsaccount/autoscaling"
 	"github.com/strongroom/strongroom/internal/testkit/awsaccount/query"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -135,7 +136,7 @@ func (a *account) do(action string, parameters ...string) *query.Element {
 
 func (a *account) refuses(message, action string, parameters ...string) {
 	a.t.Helper()
-	if _, err := a.call(action, parameters...); err == nil || !strings.Contains(err.Error(), message) {
+	if _, err := a.call(action, parameters...); err == nil || !strings.Contains(hints.Render(err), message) {
 		a.t.Fatalf("%s: got %v, want a refusal with %q", action, err, message)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // A lifecycle state is a phase and, during a transition, a stage (ec2-auto-scaling-lifecycle,
@@ -171,7 +173,7 @@ func (g *group) create(m *member) {
 	}, func(err error) {
 		if err != nil {
 			g.failedZones[m.subnet.zone] = g.now()
-			g.launchFailed(m, "Failed", err.Error())
+			g.launchFailed(m, "Failed", hints.Render(err))
 			g.remove(m)
 			return
 		}
@@ -184,7 +186,7 @@ func (g *group) create(m *member) {
 func (g *group) start(m *member) {
 	g.call(m, func() error { return g.config.Instances.Start(g.ctx, m.id) }, func(err error) {
 		if err != nil {
-			g.launchFailed(m, "Failed", err.Error())
+			g.launchFailed(m, "Failed", hints.Render(err))
 			g.terminateNow(m, "the instance did not start")
 			return
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/awsaccount/query"
 )
 
@@ -157,7 +158,7 @@ func (g *group) succeed(r *refresh) {
 		update := r.desired.form()
 		update.Set("AutoScalingGroupName", g.name)
 		if err := g.store(g.ctx, "UpdateAutoScalingGroup", update); err != nil {
-			r.reason = err.Error()
+			r.reason = hints.Render(err)
 			return
 		}
 	}

@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Element is an element of a response. The methods that only read accept nil, which stands for a missing element.
@@ -136,7 +138,7 @@ func Respond(w http.ResponseWriter, action string, result *Element, err error) {
 		refusal, ok := errors.AsType[*Error](err)
 		status = http.StatusBadRequest
 		if !ok {
-			refusal = &Error{Code: "InternalFailure", Message: err.Error()}
+			refusal = &Error{Code: "InternalFailure", Message: hints.Render(err)}
 			status = http.StatusInternalServerError
 		}
 		root = New("ErrorResponse", New("Error", Field("Type", "Sender"), Field("Code", refusal.Code), Field("Message", refusal.Message)))
