@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 )
@@ -129,8 +128,7 @@ func (f *File) Abort() {
 // RemoveAbandoned removes the temporary files of killed processes that are older than age.
 func RemoveAbandoned(dir string, age time.Duration) {
 	left, _ := fs.Glob(os.DirFS(dir), temporary+"*")
-	older, _ := fs.Glob(os.DirFS(dir), ".writing-*") // snapshots that hostcheck at f9a2ad0 did not finish
-	for _, name := range slices.Concat(left, older) {
+	for _, name := range left {
 		path := filepath.Join(dir, name)
 		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > age {
 			_ = os.Remove(path)

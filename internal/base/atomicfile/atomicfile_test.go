@@ -98,10 +98,8 @@ func TestRemoveAbandoned(t *testing.T) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{".other", ".writing-1"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+	if err := os.WriteFile(filepath.Join(dir, ".other"), nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	old, err := atomicfile.Create(filepath.Join(dir, "old"), 0o600)
 	if err != nil {
@@ -116,7 +114,7 @@ func TestRemoveAbandoned(t *testing.T) {
 		t.Errorf("temporary name %s", fresh.Name())
 	}
 	yesterday := time.Now().Add(-24 * time.Hour)
-	for _, name := range []string{old.Name(), filepath.Join(dir, ".other"), filepath.Join(dir, ".writing-1")} {
+	for _, name := range []string{old.Name(), filepath.Join(dir, ".other")} {
 		if err := os.Chtimes(name, yesterday, yesterday); err != nil {
 			t.Fatal(err)
 		}
