@@ -26,11 +26,12 @@ const (
 // those CAs change, so it reports a CA that the roles lack at once.
 func (a *Agent) watchRoles(ctx context.Context) {
 	var failure once
-	var pause time.Duration
+	var due time.Time
 	var readAt time.Time // zero after a failure
-	for wait.Sleep(ctx, pause) == nil {
-		pause = a.Interval
-		if !a.Session.LogsIn() || a.Session.Unchanged(readAt) || a.Member == nil || a.Member.Unsealed(ctx) != nil {
+	for range wait.Every(a.Interval).Attempts(ctx) {
+		isRecent := time.Now().Before(due) || a.Session.Unchanged(readAt)
+		isKnown := isRecent && a.Session.HasToken() // A lost login does not wait for the next reading.
+		if !a.Session.LogsIn() || isKnown || a.Member == nil || a.Member.Unsealed(ctx) != nil {
 			continue
 		}
 		readAt = time.Now()
@@ -40,13 +41,14 @@ func (a *Agent) watchRoles(ctx context.Context) {
 		}
 		a.Exporter.SetRoles(telemetry.Roles{Readable: err == nil, States: states})
 		if err != nil && vault.StatusCode(err) != http.StatusForbidden {
-			pause = 3 * a.Interval // there is no token or no active node, so nothing was audited
+			due = time.Now().Add(3 * a.Interval) // there is no token or no active node, so nothing was audited
 			continue
 		}
-		pause = min(rolesInterval*time.Duration(1+read/rolesPerInterval), 24*time.Hour)
+		pause := min(rolesInterval*time.Duration(1+read/rolesPerInterval), 24*time.Hour)
 		if err != nil || slices.ContainsFunc(states, func(s roles.State) bool { return s.Missing > 0 }) {
 			pause /= 6 // so that the alert ends soon after the remedy
 		}
+		due = time.Now().Add(pause)
 		if err != nil && failure.changed(err.Error()) {
 			a.Log.WarnContext(ctx, "cannot read the login roles: update the policies with `imagebuild roles install`", "error", err)
 		}

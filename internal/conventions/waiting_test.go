@@ -18,7 +18,6 @@ var ownWaiting = map[string]string{
 	"internal/agent.watchRelease":             "a periodic job at a fixed rate",
 	"internal/agent/logs.Run":                 "a periodic job at a fixed rate",
 	"internal/node/outbound.maintain":         "a lease is renewed at a fixed rate, however long a renewal takes",
-	"internal/agent.watchRoles":               "each pause depends on what was read",
 	"internal/agent.watchToken":               "each pause depends on what was read",
 	"internal/operate/holder.Wait":            "each pause depends on how long the nodes took to answer",
 	"internal/platform/lab/drill.start":       "each pause depends on how long the write took",
