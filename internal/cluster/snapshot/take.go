@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -67,6 +68,10 @@ type run struct {
 func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 	standing, err := t.Source.State(ctx)
 	r := &run{Taker: t, arrivals: make(chan *branch), departed: make(chan struct{}), result: Result{At: t.Now().UTC()}}
+	isStopped := errors.Is(err, syscall.ECONNREFUSED)
+	if isStopped && !now {
+		return r.result, nil // The timer may meet a restart, and another node is active then.
+	}
 	if err != nil || !standing.Unsealed || !standing.Active {
 		return r.result, err
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -149,6 +150,24 @@ func TestStandbyDoesNothing(t *testing.T) {
 		}
 	}
 	empty(t, sink)
+}
+
+// stopped is a server that does not run.
+type stopped struct{ *server }
+
+func (stopped) State(context.Context) (cluster.SourceState, error) {
+	return cluster.SourceState{}, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+}
+
+func TestStoppedServerFailsOnlyABackupThatWasAskedFor(t *testing.T) {
+	for _, isAskedFor := range []bool{false, true} {
+		run := taker(t, &server{}, key(t), File{t.TempDir()})
+		run.Source = stopped{}
+		r, err := run.Run(t.Context(), isAskedFor)
+		if r.Active || (err != nil) != isAskedFor {
+			t.Errorf("asked for: %t: %+v, %v", isAskedFor, r, err)
+		}
+	}
 }
 
 // What is no whole snapshot of one leader is no backup, and nothing of it stays.
