@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
@@ -29,7 +30,9 @@ import (
 func watchedNode(t *testing.T) (address string, changes *atomic.Int32) {
 	changes = new(atomic.Int32)
 	handlers := worker.Handlers{
-		operator.Status: func(_ context.Context, c *worker.Call) (any, error) { return operator.NodeStatus{Node: c.Node}, nil },
+		operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
+			return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current}}, nil
+		},
 		operator.Survey: func(_ context.Context, c *worker.Call) (any, error) {
 			return messages.Survey{Node: c.Node, Cluster: "prod", Condition: cluster.Active}, nil
 		},

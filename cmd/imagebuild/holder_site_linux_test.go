@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -127,6 +128,7 @@ func (s *holderSite) report(ctx context.Context, call *worker.Call) (any, error)
 	defer s.mu.Unlock()
 	status := s.status
 	status.Node = call.Node
+	status.Image.FeatureLevel = feature.Current
 	if s.listsShares {
 		status.Shares = must.Get(nodestatus.ReadShares(s.custody.Root))
 	}

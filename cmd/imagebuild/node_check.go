@@ -101,7 +101,10 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image validate.Image, err err
 		return image, &usageError{c.CommandPath(), errors.New("--image already determines the profile and its parameters")}
 	}
 	image, _, err = bakedImage(f.image)
-	return image, err
+	if err != nil {
+		return image, err
+	}
+	return image, image.Level.Check("the image")
 }
 
 // bakedImage reads the manifest of a bake, given by its name or its directory.

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
@@ -59,7 +60,8 @@ func startEncrypted(t *testing.T, site *operatortest.Site, id string) *encrypted
 		return n.Handlers()[operator.Unlock](ctx, c)
 	}
 	handlers[operator.Status] = func(_ context.Context, c *worker.Call) (any, error) {
-		return operator.NodeStatus{Node: c.Node, Time: time.Now(), GateOpen: !n.Status().Locked, Binding: new(n.Status())}, nil
+		return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current},
+			Time: time.Now(), GateOpen: !n.Status().Locked, Binding: new(n.Status())}, nil
 	}
 	handlers[operator.Survey] = func(_ context.Context, c *worker.Call) (any, error) {
 		if n.Status().Locked {
@@ -183,13 +185,6 @@ func TestDirectoryUnlocksAllNodes(t *testing.T) {
 	refusal := requireNodeCommand(t, unlock, exitFailure, "you have not seen its TPM before")
 	requireNodeCommand(t, unlock+strings.Join(acceptTPM.FindAllString(refusal, -1), ""), exitOK, "rebooted")
 	requireNodeCommand(t, unlock, exitOK, "No node is locked")
-}
-
-func TestFirmwareCommandsExplainANodeOfAnEarlierRelease(t *testing.T) {
-	watchedNode(t)
-	for _, command := range []string{"announce", "cancel", "unlock"} {
-		requireNodeCommand(t, "firmware "+command+" --all --yes", exitFailure, "before 0.4.0")
-	}
 }
 
 // oneEncrypted starts a node with an admin's context.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -22,9 +23,10 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 	cert := expiry.Entry{Kind: expiry.Certificate, Name: "tls.cert", Renews: true}
 	start := func(id string, entries ...expiry.Entry) string {
 		return site.Start(id, worker.Handlers{operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
-			return operator.NodeStatus{Node: c.Node, Time: time.Now(), Expiry: entries, Shares: operator.SharesStatus{
-				Ceremonies: []operator.CeremonyStatus{{Purpose: "rekey", Stage: "proving", Progress: 1, Required: 2}},
-			}}, nil
+			return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current},
+				Time: time.Now(), Expiry: entries, Shares: operator.SharesStatus{
+					Ceremonies: []operator.CeremonyStatus{{Purpose: "rekey", Stage: "proving", Progress: 1, Required: 2}},
+				}}, nil
 		}}).Address
 	}
 	a := start("node-a", ca, cert.Until(time.Time{}, in(3)))

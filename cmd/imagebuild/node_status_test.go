@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -42,7 +43,8 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 	}
 	members := &operator.Members{Current: true}
 	handlers := worker.Handlers{operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
-		return operator.NodeStatus{Node: c.Node, Time: time.Now(), Members: members, Notices: []string{"a\x1b[2J\nb"},
+		return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current},
+			Time: time.Now(), Members: members, Notices: []string{"a\x1b[2J\nb"},
 			Server: operator.ServerStatus{State: operator.ServerSealed, Version: "1\x1b[2J"}}, nil
 	}}
 	a, b := site.Start("node-a", handlers), site.Start("node-b", handlers)
@@ -69,4 +71,23 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 	expect("status -n "+b.Address, exitFailure, "cannot verify the node")
 	expect("context remove prod", exitOK, "")
 	expect("context use prod", exitFailure, "there is no context")
+}
+
+func statusOfLevel(level feature.Level) worker.Handler {
+	return func(_ context.Context, c *worker.Call) (any, error) {
+		return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: level}}, nil
+	}
+}
+
+func TestNodeThatIsTooOldIsRefusedOnce(t *testing.T) {
+	site := operatortest.NewSite(t)
+	site.Start("oldest", worker.Handlers{operator.Status: statusOfLevel(feature.Oldest)})
+	old := site.Start("too-old", worker.Handlers{operator.Status: statusOfLevel(0)})
+	contextFile := site.ContextFile(site.Issue(operator.Admin))
+	for _, command := range []string{"status", "reboot --yes --all", "reload --yes --node " + old.Address, "recover --yes --all"} {
+		code, stdout, stderr := cli(strings.Fields("node " + command + " --context-file " + contextFile)...)
+		if code != exitFailure || strings.Count(stdout+stderr, "upgrade through release 0.5.0") != 1 {
+			t.Errorf("%s: exit status %d:\n%s%s", command, code, stdout, stderr)
+		}
+	}
 }

@@ -113,13 +113,18 @@ func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*nodeclient.No
 	if err != nil {
 		return nil, err
 	}
-	if len(t.named) > 0 {
+	// The logs of a node that is too old can still be read. A command that begins with a survey goes on to change nodes.
+	onlyReads := op.Effect == operator.Reads && operation != operator.Survey
+	if onlyReads && len(t.named) > 0 {
 		return s.Nodes(t.named...)
 	}
-	members, err := s.Members(c.Context())
+	statuses, err := t.statuses(c)
+	if err == nil && !onlyReads {
+		err = nodeclient.RefuseTooOld(statuses)
+	}
 	var nodes []*nodeclient.Node
-	for _, m := range members {
-		nodes = append(nodes, m.Node)
+	for _, o := range statuses {
+		nodes = append(nodes, o.Node)
 	}
 	return nodes, err
 }

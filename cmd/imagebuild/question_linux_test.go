@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
@@ -27,7 +28,9 @@ func TestResetChecksTheNodeAgainAfterTheAnswer(t *testing.T) {
 		var surveyed, reset atomic.Bool
 		site := operatortest.NewSite(t)
 		n := site.Start("node-a", worker.Handlers{
-			operator.Status: func(_ context.Context, c *worker.Call) (any, error) { return operator.NodeStatus{Node: c.Node}, nil },
+			operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
+				return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current}}, nil
+			},
 			operator.Survey: func(_ context.Context, c *worker.Call) (any, error) {
 				s := messages.Survey{Node: c.Node, Cluster: "prod", Condition: cluster.Active}
 				s.Raft.Last.Index = 7

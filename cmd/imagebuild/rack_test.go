@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
@@ -26,7 +27,8 @@ func rackOfOne(t *testing.T, b *bmctest.BMC) (text, image, contexts string) {
 		if !b.Machine.On() {
 			return nil, errors.New("the machine is off")
 		}
-		return operator.NodeStatus{Node: c.Node, Image: operator.Image{Name: "vault", Version: "1.4.0"}, GateOpen: true,
+		return operator.NodeStatus{Image: operator.Image{FeatureLevel: feature.Current},
+			Node: c.Node, Image: operator.Image{Name: "vault", Version: "1.4.0"}, GateOpen: true,
 			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerActive, Role: "leader"}}, nil
 	}})

@@ -57,7 +57,7 @@ func liveNode(t *testing.T) (port string) {
 func imageOf(t *testing.T, root string) string {
 	t.Helper()
 	dir := t.TempDir()
-	manifest := fmt.Sprintf(`{"schema": "strongroom.image/v1", "version": "2.0.0", "root_hash": %q}`, root)
+	manifest := fmt.Sprintf(`{"schema": "strongroom.image/v1", "version": "2.0.0", "feature_level": 6, "root_hash": %q}`, root)
 	if err := os.WriteFile(filepath.Join(dir, "manifest.json"), []byte(manifest), 0o600); err != nil {
 		t.Fatal(err)
 	}

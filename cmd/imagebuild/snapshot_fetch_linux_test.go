@@ -22,7 +22,6 @@ import (
 )
 
 func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
-	status := func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil }
 	handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
 		return "test", []snapshot.Sink{snapshot.File{Directory: storedArchives}}, nil
 	}}.Handlers()
@@ -31,7 +30,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	}
 	site := operatortest.NewSite(t)
 	current := site.Start("current", handlers)
-	site.Start("earlier", worker.Handlers{operator.Status: status})
+	site.Start("earlier", worker.Handlers{operator.Status: statusOfLevel(0)})
 	directory := filepath.Join(t.TempDir(), "new")
 	fetch := func(role operator.Role, flags ...string) (int, string, string) {
 		return cli(append([]string{"snapshot", "fetch", directory, "--context-file", site.ContextFile(site.Issue(role))}, flags...)...)
@@ -41,7 +40,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 		t.Errorf("an operator: exit status %d, %s", code, stderr)
 	}
 	code, out, stderr := fetch(operator.Fetcher)
-	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.4.0") {
+	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.5.0") {
 		t.Errorf("exit status %d:\n%s%s", code, out, stderr)
 	}
 	if code, out, stderr := fetch(operator.Admin, "--node", current.Address); code != exitOK || out+stderr != "" {
@@ -54,7 +53,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 
 func TestSnapshotFetchTellsAFetcherThatTheNodeIsTooOld(t *testing.T) {
 	site := operatortest.NewSite(t)
-	site.Start("earlier", worker.Handlers{operator.Status: func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil }})
+	site.Start("earlier", worker.Handlers{operator.Status: statusOfLevel(feature.Oldest)})
 	asSuchANodeSeesAFetcher := site.Issue(operator.Reader)
 	code, _, stderr := cli("snapshot", "fetch", t.TempDir(), "--context-file", site.ContextFile(asSuchANodeSeesAFetcher))
 	if code != exitFailure || !strings.Contains(stderr, "roll out a current image") || strings.Contains(stderr, "with the role admin") {

@@ -3,6 +3,7 @@ package clusterdir
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
@@ -54,6 +56,10 @@ type Diagnosis []Fault
 // Diagnose finds the causes of what is wrong in a view.
 func (v View) Diagnose(dir Directory) Diagnosis {
 	d := v.clockFaults(dir)
+	for _, n := range v.Select(Node.isTooOld) {
+		refusal := operator.ErrorOf(n.Err)
+		d = d.with(readiness.Cause{Kind: readiness.TooOld, Problem: refusal.Message, Remedy: refusal.Hint}, n)
+	}
 	for _, n := range v.Select(Node.Answers) {
 		if v.IsLeftOut(n) { // Its gate is closed on purpose.
 			continue
@@ -115,7 +121,7 @@ func (d Diagnosis) ExplainsOutage() bool { return slices.ContainsFunc(d, Fault.e
 func (f Fault) explainsOutage() bool {
 	isDown := func(n Node) bool { return n.Is(operator.ServerDown) || n.Is(operator.ServerUnknown) }
 	switch f.Kind {
-	case readiness.ForeignCluster, readiness.FullDataDisk:
+	case readiness.TooOld, readiness.ForeignCluster, readiness.FullDataDisk:
 		return true
 	case readiness.WrongClock:
 		return !f.IsLocal && slices.ContainsFunc(f.Nodes, Node.hasFarOffClock)
@@ -141,6 +147,8 @@ func (n Node) HasFullDataDisk() bool { return n.Answers() && readiness.HasFullDa
 func (n Node) WaitsForLeader() bool {
 	return n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
 }
+
+func (n Node) isTooOld() bool { return errors.Is(n.Err, feature.ErrTooOld) }
 
 // IsUnreachable reports whether nothing shows that the node runs. A node that refuses this person does run.
 func (n Node) IsUnreachable() bool { return !n.Answers() && !nodeclient.MayBeAlive(n.Err) }

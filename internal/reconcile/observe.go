@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
@@ -163,6 +164,9 @@ func (u *up) checkNames(v clusterdir.View) error { return checkNames(u.Run, v) }
 func acceptsServer(n clusterdir.Node) bool { return !n.Status.RefusesServer() }
 
 func checkNames(r *clusterdir.Run, v clusterdir.View) error {
+	if err := nodeclient.RefuseTooOld(clusterdir.Statuses(v.Nodes)); err != nil {
+		return err
+	}
 	name := r.Provider.Cluster().Name
 	for _, n := range v.Select(clusterdir.Node.Answers) {
 		if other := n.Status.Cluster; other != "" && other != name {

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -80,6 +81,7 @@ func (m *machine) data(_ context.Context, q raftdata.Request) (raftdata.State, e
 
 func (m *machine) status(ctx context.Context, call *worker.Call) (any, error) {
 	s := operator.NodeStatus{Node: call.Node, Time: time.Now(), Cluster: "prod", APIAddr: m.config.URL(), GateOpen: true}
+	s.Image.FeatureLevel = feature.Oldest
 	s.Server.State = string(m.joiner.LocalState(ctx).Condition)
 	s.Server.State = strings.NewReplacer(string(cluster.AwaitsKeys), operator.ServerSealed,
 		string(cluster.Uninitialized), operator.ServerUninitialized).Replace(s.Server.State)

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image"
@@ -78,7 +79,7 @@ func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	must.NoError(t, err)
 	start := time.Now()
 	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Limits: rack.DefaultLimits(),
-		Image: validate.Image{Server: vaultProduct(t), Parameters: profile.Parameters},
+		Image: validate.Image{Server: vaultProduct(t), Parameters: profile.Parameters, Level: feature.Current},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
 	r.Use(session)
 	r.Limits.Pace = 15 * time.Second // Each request starts a process, which takes an emulated node seconds.

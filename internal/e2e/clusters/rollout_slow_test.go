@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -104,7 +105,7 @@ func (g group) rollOut(page *docstest.Guide) {
 	profile := world.Profile()
 	g.alice.Write("out/image/manifest.json", string(must.Get(json.Marshal(map[string]any{
 		"schema": "strongroom.image/v1", "version": "1.0.0", "root_hash": newRootHash, "profile": profile.Server + "/vm",
-		"parameters": checktest.Compile(g.t, profile).Profile.Parameters,
+		"feature_level": feature.Current, "parameters": checktest.Compile(g.t, profile).Profile.Parameters,
 	}))))
 	g.alice.Run(page.Step("-policy=strongroom-rollout"))
 

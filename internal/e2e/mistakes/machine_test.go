@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
@@ -182,6 +183,7 @@ func (b *boot) joiner() (j *cluster.Joiner, _ error) {
 func (b *boot) status(context.Context, *worker.Call, struct{}) (s operator.NodeStatus, _ error) {
 	err := b.locked(func() (err error) {
 		s = operator.NodeStatus{Node: b.here(), Cluster: b.clusterName, Members: &operator.Members{Current: b.follows()}}
+		s.Image.FeatureLevel = feature.Current
 		for _, p := range b.data.members {
 			host, _, _ := net.SplitHostPort(p.Address)
 			s.Members.List = append(s.Members.List, operator.Member{NodeID: p.ID, Host: host, Voter: !p.NonVoter})

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
@@ -190,7 +191,7 @@ func (m *move) bake(plan adoptPlan) *world.Image {
 	}
 	profile := world.Profile(plan.Parameters)
 	manifest, err := json.Marshal(object{"schema": "strongroom.image/v1", "version": "1.0.0", "root_hash": root, "profile": profile.Server + "/vm",
-		"parameters": checktest.Compile(m.t, profile).Profile.Parameters})
+		"feature_level": feature.Current, "parameters": checktest.Compile(m.t, profile).Profile.Parameters})
 	must.NoError(m.t, err)
 	m.put("manifest.json", manifest, 0o600)
 	return image

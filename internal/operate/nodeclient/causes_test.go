@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -25,7 +26,8 @@ func TestStatusContainsTheErrorOfAFailingUnit(t *testing.T) {
 		site := operatortest.NewSite(t)
 		n := site.Start("node-a", worker.Handlers{
 			operator.Status: func(context.Context, *worker.Call) (any, error) {
-				return operator.NodeStatus{Units: []operator.UnitStatus{{Name: "a.service", Restarting: true}, {Name: "b.service", State: "active"}}}, nil
+				return operator.NodeStatus{Image: operator.Image{FeatureLevel: feature.Current},
+					Units: []operator.UnitStatus{{Name: "a.service", Restarting: true}, {Name: "b.service", State: "active"}}}, nil
 			},
 			operator.Logs: func(_ context.Context, call *worker.Call) (any, error) {
 				for _, line := range journal {

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -142,7 +143,8 @@ func TestNodesAreRecognizedAtOtherAddresses(t *testing.T) {
 func TestMembersAreFoundKeptAndDropped(t *testing.T) {
 	var members atomic.Pointer[operator.Members]
 	handlers := worker.Handlers{operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
-		return operator.NodeStatus{Node: c.Node, Members: members.Load()}, nil
+		return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current},
+			Members: members.Load()}, nil
 	}}
 	site := operatortest.NewSite(t)
 	a := site.Start("a", handlers)

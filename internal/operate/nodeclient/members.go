@@ -3,11 +3,13 @@ package nodeclient
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 )
 
 // maxMembers limits the number of addresses that one node can make the client connect to.
@@ -66,15 +68,30 @@ func (s *Session) Including(ctx context.Context, nodes []*Node) ([]*Node, error)
 	return all, err
 }
 
-// Status requests the status of a node.
+// Status requests the status of a node. It refuses a node that is older than [feature.Oldest], so that no caller has to
+// know what such a node reports.
 func Status(ctx context.Context, n *Node) (operator.NodeStatus, error) {
 	status, err := Call[operator.NodeStatus](ctx, n, operator.Status, nil, Options{})
-	if err == nil {
-		status.Received = time.Now()
-		n.learnRecoveries(status)
-		n.readUnitErrors(ctx, status.Units)
+	if err != nil {
+		return status, err
 	}
-	return status, err
+	if err := status.Image.FeatureLevel.Check("the node"); err != nil {
+		return status, err
+	}
+	status.Received = time.Now()
+	n.learnRecoveries(status)
+	n.readUnitErrors(ctx, status.Units)
+	return status, nil
+}
+
+// RefuseTooOld returns the refusal of the first node that is older than [feature.Oldest]. It ignores all other errors.
+func RefuseTooOld(statuses []Outcome[operator.NodeStatus]) error {
+	for _, o := range statuses {
+		if errors.Is(o.Err, feature.ErrTooOld) {
+			return fmt.Errorf("%s: %w", o.Node.Address, o.Err)
+		}
+	}
+	return nil
 }
 
 // reconcile adds the members that the context lacks. If a leader has confirmed a list, only such lists count, and

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/base/proxy"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
@@ -126,12 +127,12 @@ func (n *Node) do(ctx context.Context, method, path string, body io.Reader, size
 }
 
 // MayBeAlive reports whether a request has failed for another reason than the node's silence: the node has refused it,
-// could not be verified, or was never asked because a name server has failed.
+// is too old, could not be verified, or was never asked because a name server has failed.
 func MayBeAlive(err error) bool {
 	_, refused := errors.AsType[*operator.Error](err)
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	lookupFailed := lookup != nil && !lookup.IsNotFound
-	return refused || lookupFailed || errors.Is(err, errUnverified)
+	return refused || lookupFailed || errors.Is(err, errUnverified) || errors.Is(err, feature.ErrTooOld)
 }
 
 func explain(err error) error {

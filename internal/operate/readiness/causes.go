@@ -18,7 +18,8 @@ type Kind int
 
 // The kinds.
 const (
-	ForeignCluster Kind = iota // only a directory finds it
+	TooOld         Kind = iota // see [nodeclient.Status]
+	ForeignCluster             // only a directory finds it
 	FullDataDisk
 	FullOtherDisk
 	WrongClock

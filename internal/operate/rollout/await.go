@@ -35,8 +35,6 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 			return fmt.Sprintf("%s: %v", m.ID, hints.Render(m.AgentError)), nil
 		case m.Root != r.Target.Root:
 			return "", fmt.Errorf("%s has joined with the wrong image: %s, root hash %s, want %s: update the image in what creates the machines", m.ID, describe(m), m.Root, r.Target.Root)
-		case joined && m.Config == "" && len(r.Target.Configs) > 0:
-			return "", fmt.Errorf("%s has joined, but its hostcheck is too old to report its node.hcl: run imagebuild rollout --replace-all, and specify no node.hcl", m.ID)
 		case joined && !r.Target.allowsConfig(m.Node):
 			return "", fmt.Errorf("%s has joined with another node.hcl than the rollout expects: update node.hcl in what creates the machines", m.ID)
 		case !m.Passes():

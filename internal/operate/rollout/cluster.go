@@ -32,7 +32,7 @@ type Node struct {
 	Image      string // name and version of its image, "strongroom-vault-vm 1.4.0"
 	Version    string
 	Root       string // root hash of its image, hex
-	Config     string // digest of its node.hcl; empty: the agent is too old to report it
+	Config     string // digest of its node.hcl
 	Profile    control.Profile
 	Verdict    check.Verdict
 	Failed     []string // ids of the failed and unknown must controls

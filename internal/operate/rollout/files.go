@@ -21,6 +21,9 @@ func (f Files) ReadTarget(report func(string)) (Target, error) {
 	if err != nil {
 		return Target{}, err
 	}
+	if err := baked.level.Check("the image"); err != nil {
+		return Target{}, err
+	}
 	if err := baked.checkNodeConfigs(f.InPlace, report); err != nil {
 		return Target{}, err
 	}
@@ -35,10 +38,6 @@ func (f Files) ReadTarget(report func(string)) (Target, error) {
 // checkNodeConfigs also adds the files' audit devices to the target.
 func (b *Baked) checkNodeConfigs(inPlace bool, report func(string)) error {
 	if len(b.NodeConfigs) == 0 {
-		return nil
-	}
-	if len(b.Parameters) == 0 {
-		report("warning: the image's manifest lists no parameters, so node.hcl is not checked against the image")
 		return nil
 	}
 	image, err := b.Image()

@@ -2,10 +2,12 @@ package rollout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
@@ -39,7 +41,13 @@ func (s NodeSlots) find(ctx context.Context, m Member) nodeops.Member {
 
 // Check implements [Slots].
 func (s NodeSlots) Check(ctx context.Context, m Member) error {
-	return s.Runner.Check(ctx, s.find(ctx, m), s.Request).Err
+	found := s.find(ctx, m)
+	if found.Err == nil {
+		if _, err := nodeclient.Status(ctx, found.Node); errors.Is(err, feature.ErrTooOld) {
+			return err
+		}
+	}
+	return s.Runner.Check(ctx, found, s.Request).Err
 }
 
 // Stage implements [Slots].

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/base/disk/verity"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
 	"github.com/strongroom/strongroom/internal/image/statement"
@@ -26,6 +27,7 @@ import (
 
 type manifest struct {
 	slotstate.Image
+	Level      feature.Level `json:"feature_level"`
 	Slots      *struct{}
 	Partitions []partition
 	Files      []struct{ Name, Format string }
@@ -53,6 +55,8 @@ func Open(name string) (slotwriter.Parts, io.Closer, error) {
 		return image, nil, hints.With(fmt.Errorf("read the image's manifest %s: %w", name, err), "name the output directory of a bake")
 	case len(m.RootHash) != 64:
 		return image, nil, fmt.Errorf("%s is not an image manifest", name)
+	case !m.Level.Has(feature.Oldest):
+		return image, nil, m.Level.Check("the image")
 	case m.Slots == nil:
 		return image, nil, hints.With(fmt.Errorf("%s was baked with one slot, so no node can be upgraded to it in place", m.Image),
 			"bake it with a slots block, or replace the nodes with imagebuild rollout")

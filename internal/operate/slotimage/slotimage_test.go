@@ -78,14 +78,15 @@ func TestNodeStagesTheOutputOfABake(t *testing.T) {
 func TestIncompleteOutputIsNamed(t *testing.T) {
 	image := slotwritertest.NewImage(t, "2", 64<<10)
 	for script, want := range map[string]string{
-		"rm manifest.json":                         "name the output directory of a bake",
-		"truncate -s 5M manifest.json":             "at most 4 MiB",
-		"echo {} > manifest.json":                  "is not an image manifest",
-		"sed -i s/slots/other/ manifest.json":      "was baked with one slot",
-		"rm statement.dsse.json":                   "signed statement",
-		"rm disk.raw":                              "contains no disk",
-		"truncate -s -512 disk.raw":                "is truncated",
-		"mdel -i disk.raw@@1M '::/EFI/Linux/*efi'": "does not contain the kernel",
+		"rm manifest.json":                            "name the output directory of a bake",
+		"truncate -s 5M manifest.json":                "at most 4 MiB",
+		"echo {} > manifest.json":                     "is not an image manifest",
+		"sed -i s/feature_level/other/ manifest.json": "before 0.5.0",
+		"sed -i s/slots/other/ manifest.json":         "was baked with one slot",
+		"rm statement.dsse.json":                      "signed statement",
+		"rm disk.raw":                                 "contains no disk",
+		"truncate -s -512 disk.raw":                   "is truncated",
+		"mdel -i disk.raw@@1M '::/EFI/Linux/*efi'":    "does not contain the kernel",
 	} {
 		dir := output(t, image)
 		shell(t, dir, script)

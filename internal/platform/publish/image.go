@@ -109,6 +109,9 @@ func ParseManifest(text []byte, dir, format string) (Image, error) {
 	if !plainName.MatchString(m.Name) || !plainName.MatchString(m.Version) {
 		return Image{}, errors.New("cannot read the manifest: missing or invalid name or version")
 	}
+	if err := m.FeatureLevel.Check("the image"); err != nil {
+		return Image{}, err
+	}
 	if m.BlockSize != 0 {
 		return Image{}, fmt.Errorf("the image is for disks with blocks of %d bytes, and a cloud's disks have 512: bake it without block_size", m.BlockSize)
 	}
@@ -116,8 +119,6 @@ func ParseManifest(text []byte, dir, format string) (Image, error) {
 	image.Level = m.FeatureLevel
 	image.SinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName))
 	switch m.Architecture {
-	case "": // manifests of the first versions
-		image.Architecture = AMD64
 	case AMD64, ARM64:
 		image.Architecture = m.Architecture
 	default:

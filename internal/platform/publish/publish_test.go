@@ -51,6 +51,10 @@ func TestOpenImage(t *testing.T) {
 	if _, err := publish.ParseManifest([]byte(outside), dir, "raw"); err == nil || !strings.Contains(err.Error(), "not within the disk") {
 		t.Errorf("a partition behind the end: %v", err)
 	}
+	tooOld := strings.Replace(manifest, `"feature_level":5,`, "", 1)
+	if _, err := publish.ParseManifest([]byte(tooOld), dir, "raw"); !errors.Is(err, feature.ErrTooOld) {
+		t.Errorf("an image without a level: %v", err)
+	}
 	write("disk.raw", "disc")
 	if _, err := publish.OpenImage(t.Context(), files, "raw"); err == nil || !strings.Contains(err.Error(), "as in the manifest") {
 		t.Errorf("another disk: %v", err)

@@ -17,6 +17,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
 )
@@ -46,7 +47,8 @@ func baked(t *testing.T) *packersdk.MockArtifact {
 		})
 	}
 	text, err := json.Marshal(map[string]any{
-		"schema": "strongroom.image/v1", "name": "strongroom-vault", "version": "1.4.0", "profile": "vault/cloud", "root_hash": strings.Repeat("12", 32),
+		"schema": "strongroom.image/v1", "architecture": "amd64", "feature_level": feature.Oldest,
+		"name": "strongroom-vault", "version": "1.4.0", "profile": "vault/cloud", "root_hash": strings.Repeat("12", 32),
 		"parameters": map[string]string{"memory_lock": "off", "cluster_port": "8201"}, "files": files,
 		"partitions": []map[string]int{{"start": 512 << 10, "size": 512 << 10}},
 	})

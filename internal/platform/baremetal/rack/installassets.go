@@ -76,6 +76,9 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*installAssets
 
 // openAssets returns the assets without seeds.
 func (r *Rack) openAssets(ctx context.Context, machines ...*machine) (_ *installAssets, err error) {
+	if err := r.Image.Level.Check("the image"); err != nil {
+		return nil, err
+	}
 	assets := &installAssets{seeds: map[string]reference.Secret{}, tickets: map[string]string{}, networks: map[string][]byte{}}
 	dir := r.Inventory.Image
 	bundle := filepath.Join(dir, "netboot")

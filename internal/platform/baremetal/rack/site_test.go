@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image/netboot"
@@ -119,7 +120,7 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 	public, err := signature.PublicPEM(s.key.Public())
 	must.NoError(t, err)
 	profile := checktest.Compile(t, checktest.Profile()).Profile
-	image := validate.Image{Server: checktest.Product(t, profile), Parameters: maps.Clone(profile.Parameters)}
+	image := validate.Image{Server: checktest.Product(t, profile), Parameters: maps.Clone(profile.Parameters), Level: feature.Current}
 	image.Parameters["seed_keys"] = string(public)
 	s.Rack = &Rack{Image: image, RootHash: rootHash, Ask: s.ask,
 		Say:    func(name, sentence string) { fmt.Fprintf(&s.said, "%s: %s\n", name, sentence) },
