@@ -58,9 +58,6 @@ func ceremonyPlan(m *holder.Connection, roster keyshares.Roster) commandline.Pla
 	if roster.Threshold == len(roster.Holders) {
 		plan.Warn("Every share will be required, so the loss of one cannot be repaired.")
 	}
-	if !m.Seal.HoldsLastProof {
-		plan.Warn("The active node runs a release before 0.5.0, which does not notice a torn rekey. Take and fetch a backup before the last proof.")
-	}
 	if missed := missedBy(m); missed != "" {
 		plan.Warn("%s", missed)
 	}
@@ -112,7 +109,7 @@ func approvalPlan(m *holder.Connection, cluster *connection) commandline.Plan {
 	if !proves && m.Purpose == keyshares.Rekey {
 		plan.Step("If yours is the last approval and you get a new share, save and prove that share.")
 	}
-	if m.Purpose == keyshares.Rekey && m.Seal.HoldsLastProof && !m.Tear().Exists() {
+	if m.Purpose == keyshares.Rekey && !m.Tear().Exists() {
 		plan.Step("If yours is the last proof, first copy a new backup to this computer, unless an object store has it.")
 	}
 	for _, e := range m.Enrolled {

@@ -51,7 +51,6 @@ type holderSite struct {
 	mu          sync.Mutex // guards the following
 	custody     shareapi.Node
 	status      operator.NodeStatus
-	earlier     bool // the node has no operations for holders
 	listsShares bool // in its status
 	held        bool // the node has recorded a seal on purpose
 	session     *cluster.Session
@@ -107,11 +106,7 @@ func (s *holderSite) change(do func()) {
 func (s *holderSite) serve(ctx context.Context, call *worker.Call) (any, error) {
 	s.mu.Lock()
 	n := s.custody
-	earlier := s.earlier
 	s.mu.Unlock()
-	if earlier {
-		return nil, operator.Errorf(operator.Unknown, "", "this node has no operation %q", call.Operation)
-	}
 	return n.Handlers()[call.Operation](ctx, call)
 }
 

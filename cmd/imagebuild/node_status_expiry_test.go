@@ -32,17 +32,17 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 	a := start("node-a", ca, cert.Until(time.Time{}, in(3)))
 	opaque := expiry.Entry{Name: "seal.credentials", Unknown: "only its provider knows", Expected: true}
 	b := start("node-b", ca, cert.Until(time.Time{}, in(300)), opaque, expiry.Entry{Name: "logs.ca"}.ExpiryUnknown("not found"))
-	earlier := start("node-c")
+	noAgent := start("node-c")
 	for arguments, counts := range map[string]map[string]int{
 		"": {
 			"tls.ca": 1, "on all 2 nodes expires in 60 days": 1, "remedy: change it": 1, "tls.cert": 1,
 			"tls.cert on " + a + " is overdue for its renewal, and expires in 3 days": 1, "context.certificate": 0,
 			"a rekey is in the stage proving, with 1 of 2 shares: see `imagebuild rekey status`\n": 2,
 		},
-		"-n " + earlier:          {"no date is known for logs.ca;": 1},
+		"-n " + noAgent:          {"no date is known for logs.ca;": 1},
 		"--expiry":               {"\nseal.credentials": 1, "\ntls.ca": 1, "\ntls.cert": 2, "\ncontext.certificate": 1},
 		"--format json":          {`"state": "warning"`: 2, `"renews_itself": true`: 2, `"context_expiry"`: 1},
-		"--expiry -n " + earlier: {"all 3 nodes": 0, "from a release before 0.4.0": 1},
+		"--expiry -n " + noAgent: {"all 3 nodes": 0, "its agent is not running": 1},
 	} {
 		code, stdout, stderr := cli(strings.Fields("node status -n " + a + " -n " + b + " " + arguments)...)
 		counts["\x1b"] = 0

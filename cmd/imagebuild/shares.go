@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -51,8 +50,7 @@ func newSharesFetchCommand() *cobra.Command {
 		Long: `fetch saves each secret that your key decrypts, still encrypted. It then shows the node that you can decrypt it, and the
 node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.
 
-With DIR, the nodes store your encrypted shares for the directory. Nodes before 0.5.0 cannot, so the command then
-writes them into the directory, which you commit.`,
+With DIR, the nodes store your encrypted shares for the directory.`,
 		Example: `  imagebuild shares fetch
   imagebuild shares fetch --identity key.txt`,
 		Args: noArguments,
@@ -66,27 +64,12 @@ writes them into the directory, which you commit.`,
 			if err := fetchShares(c, c.OutOrStdout(), h, kept, unreachable == nil); err != nil {
 				return errors.Join(err, unreachable)
 			}
-			return errors.Join(f.handIn(c), unreachable)
+			return unreachable
 		},
 	}
 	f.register(c)
 	f.registerNodes(c)
 	return commandline.Changes(onNodes(c), commandline.Change{What: "the nodes: moves your secrets to this computer"})
-}
-
-// handIn writes the shares into a directory whose nodes cannot pass them on to an admin.
-func (f *holderFlags) handIn(c *cobra.Command) error {
-	if f.keeper == nil || f.keeper.NodesTakeDeposits() || commandline.DryRun(c) {
-		return nil
-	}
-	if f.keeper.Required.Digest == "" { // No node serves.
-		return nil
-	}
-	changed, err := f.keeper.Write()
-	if changed {
-		fmt.Fprintf(c.OutOrStdout(), "No node can store your encrypted share and its proof, so they are in %s. Commit that folder.\n", clusterOf(c).dir.Path(shares.Dir))
-	}
-	return err
 }
 
 func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.PendingShare, allAnswered bool) error {

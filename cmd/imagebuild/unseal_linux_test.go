@@ -107,11 +107,6 @@ func TestUnsealRefusesWhatIsWrongAndKeepsTheOthersShares(t *testing.T) {
 	s.dave.does("unseal --share "+writeTemporary(t, "typed", s.first[2]+" \r\n"), "1 of 2")
 	bobs.Storage = "before a rotation"
 	s.bob.does(option(bobs)+" --unchecked", "unsealed")
-
-	s.change(func() { s.earlier = true })
-	s.cutPower()
-	s.unsealWith(s.alice, s.bob)
-	s.alice.cannot("rekey status", "before 0.4.0")
 }
 
 func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
@@ -139,9 +134,6 @@ func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
 	s.alice.cannot("unseal", "another TPM than before")
 	s.change(func() { s.custody.Quote = nil })
 	s.alice.cannot("unseal", "now shows none")
-	s.change(func() { s.earlier = true })
-	s.alice.cannot("unseal", "now shows none")
-	s.change(func() { s.earlier = false })
 	install(own, "")
 	s.alice.cannot("unseal --attest ../../internal/conventions/surface/testdata/data/measurements.json", "booted other software")
 	attesttest.Extend(t, own, 7, [32]byte{1})

@@ -27,9 +27,9 @@ type NodeStatus struct {
 	Image   Image     `json:"image"`
 	// Received is what the client's clock showed when the status arrived.
 	Received time.Time `json:"-"`
-	// Clock is nil without a running agent, in containers, and on nodes of earlier releases.
+	// Clock is nil without a running agent and in containers.
 	Clock *timekeeper.State `json:"clock,omitempty"`
-	// MACs are the addresses of the machine's network ports. Nodes of earlier releases report none.
+	// MACs are the addresses of the machine's network ports.
 	MACs []string `json:"macs,omitempty"`
 
 	ConfigDigest string `json:"config_sha256,omitempty"` // of the node.hcl in effect
@@ -52,24 +52,24 @@ type NodeStatus struct {
 	Slots       *Slots       `json:"slots,omitempty"`
 	// Recoveries is the node's record of the members that recoveries have left out.
 	Recoveries leftout.Record `json:"recoveries,omitempty"`
-	// Expiry lists everything with an end date. Nodes of earlier releases report neither it nor Shares.
+	// Expiry lists everything with an end date.
 	Expiry []expiry.Entry `json:"expiry,omitempty"`
 	Shares SharesStatus   `json:"shares,omitzero"`
 	// SelfUnseal is nil unless the image was baked with that parameter.
 	SelfUnseal *unsealstate.State `json:"self_unseal,omitempty"`
-	// Seal is nil with the seal shamir, before the first check, and on nodes of earlier releases.
+	// Seal is nil with the seal shamir, and before the first check.
 	Seal *sealhealth.State `json:"seal,omitempty"`
-	// Binding is nil without encrypted data, and on nodes of earlier releases.
+	// Binding is nil without encrypted data.
 	Binding *binding.Status `json:"binding,omitempty"`
-	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
+	// Backups is nil without a snapshot block, and without a running agent.
 	Backups *BackupStatus `json:"backups,omitempty"`
-	// Audit is nil on a node that has never had a snapshot block, and on nodes of earlier releases.
+	// Audit is nil on a node that has never had a snapshot block, and on nodes of 0.5.0.
 	Audit *AuditStatus `json:"audit,omitempty"`
-	// Blocked are the server's connections that the firewall has refused lately. Nodes of earlier releases report none.
+	// Blocked are the server's connections that the firewall has refused lately.
 	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
 	// Leases is nil except on the active node, and on nodes of earlier releases.
 	Leases *leases.Status `json:"leases,omitempty"`
-	// RootTokens are the names of those that the active node has found. Nodes of earlier releases report none.
+	// RootTokens are the names of those that the active node has found.
 	RootTokens []string `json:"root_tokens,omitempty"`
 
 	// Warnings are absent on nodes of earlier releases.
@@ -95,7 +95,7 @@ type Image struct {
 	Version   string `json:"version,omitempty"`
 	RootHash  string `json:"root_hash,omitempty"`
 	Hostcheck string `json:"hostcheck"` // its version
-	// FeatureLevel is that of hostcheck. Nodes below level 5 report none.
+	// FeatureLevel is that of hostcheck.
 	FeatureLevel feature.Level `json:"feature_level,omitempty"`
 }
 
@@ -188,7 +188,7 @@ type SharesStatus struct {
 	Tear        raftdata.Tear      `json:"torn_rekey,omitzero"`
 	// Required identifies the shares that the node's data requires. It is zero if the node cannot say that now.
 	Required raftdata.Keys `json:"required,omitzero"`
-	// TakesDeposits is false on nodes of earlier releases, which report neither Required nor Deposits.
+	// TakesDeposits is false without a running agent, which reports Required and Deposits.
 	TakesDeposits bool             `json:"takes_deposits,omitempty"`
 	Deposits      []DepositedShare `json:"deposits,omitempty"`
 }
@@ -259,8 +259,8 @@ func (s NodeStatus) Expiring(now time.Time) []expiry.Entry {
 	}
 	return []expiry.Entry{{
 		Kind: expiry.Other, Name: "node", State: expiry.Unknown, Expected: true,
-		Unknown: "the node has sent no list: its image is from a release before 0.4.0, or its agent is not running",
-		Remedy:  "roll out a current image, or read `imagebuild node logs hostcheck`",
+		Unknown: "the node has sent no list: its agent is not running",
+		Remedy:  "read `imagebuild node logs hostcheck`",
 	}}
 }
 

@@ -25,15 +25,6 @@ type Image struct {
 	Own map[string]string
 }
 
-// earlier reports whether the baseline is from before the server block.
-func (i Image) earlier() bool {
-	_, recent := i.Parameters[Extra]
-	return i.Parameters != nil && !recent
-}
-
-// earlierBounds are what the baselines from before the server block require without a parameter.
-var earlierBounds = map[string]string{"lockout_threshold_limit": "5", "lockout_time_minimum": "15m"}
-
 // Default returns the value that a setting has without a server block; empty: the server's own default.
 func (i Image) Default(s Setting) string {
 	if name, isParameter := strings.CutPrefix(s.Default, "$"); isParameter {
@@ -105,11 +96,7 @@ func (i Image) problem(s Setting, name string, err error) *Problem {
 	}
 	if n, ok := errors.AsType[*needs](err); ok {
 		p.Parameter, p.Needs = n.parameter, n.value
-		with := "with"
-		if _, has := i.Parameters[n.parameter]; !has && i.earlier() {
-			with = "with this version of Strongroom and"
-		}
-		p.Hint = fmt.Sprintf("to allow it, bake the image %s the parameter %s = %q", with, n.parameter, n.value)
+		p.Hint = fmt.Sprintf("to allow it, bake the image with the parameter %s = %q", n.parameter, n.value)
 		if meant := similar(i.Server, name); s.Class == Unknown && meant != "" {
 			p.Hint = meant + " Otherwise, " + p.Hint
 		}
@@ -201,13 +188,6 @@ func (i Image) bounded(s Setting, name string, written []string) (values []strin
 		}
 	}
 	value := strings.Join(values, ",")
-	if s.Recent && i.earlier() {
-		if usual := i.Default(s); config.Same(value, usual) && (usual != "" || s.Topic != Proxies) {
-			return nil, true, nil
-		}
-		return nil, false, hints.With(errors.New("is not allowed by this host's baseline, which is older than the server block"),
-			"remove it, or bake or harden again with this version of Strongroom")
-	}
 	return values, false, cmp.Or(i.within(value, s.AtMost, 1), i.within(value, s.AtLeast, -1))
 }
 
@@ -237,9 +217,6 @@ func (i Image) read(t Type, written []string) ([]string, error) {
 // within compares a value with a parameter, which is a maximum if side is 1 and a minimum if it is -1.
 func (i Image) within(value, parameter string, side int) error {
 	bound := i.Parameters[parameter]
-	if bound == "" && i.earlier() {
-		bound = earlierBounds[parameter]
-	}
 	if bound == "" || compare(value, bound) != side {
 		return nil
 	}

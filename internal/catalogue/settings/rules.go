@@ -92,9 +92,6 @@ func (r *reader) listener(l *Block, ports map[uint16]int) {
 	case taken:
 		r.fail(line, Listener+".address", "merge the two listeners, or give this one another port",
 			"has the port %d of the listener at line %d", at.Port(), first)
-	case !isAPI && r.image.earlier():
-		r.fail(line, Listener+".address", "remove the listener, or bake or harden again with this version of Strongroom",
-			"is a further listener, which this host's baseline does not allow: it is older than the server block")
 	case isAPI:
 		l.Walk(func(_ *Block, v *Value) {
 			if s := Find(r.image.Server, v.Name); s.Further && v.Text() != "false" {

@@ -73,8 +73,6 @@ type Setting struct {
 	Why, Instead string
 	// Further means that only further listeners may have the setting, for the reason Why.
 	Further bool
-	// Recent means that the baselines from before the server block allow only the default.
-	Recent bool
 }
 
 // Find returns the row of a server for a name. Its class is [Unknown] if there is none.

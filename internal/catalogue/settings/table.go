@@ -38,13 +38,13 @@ func topLevel() []Setting {
 	const plugins = "add a plugin block to the builder of the image"
 	const journal = "read the journal, or ship it with the logs block of node.hcl"
 	return slices.Concat([]Setting{
-		{Name: "ui", Type: boolean, Default: "false", Recent: true},
+		{Name: "ui", Type: boolean, Default: "false"},
 		{Name: "log_level", Class: Bounded, Topic: Debugging, Type: logLevel, Default: "info"},
 		{Name: "log_format", Type: oneOf("standard", "json")},
 		{Name: "default_lease_ttl", Topic: Leases, Type: lease, Default: "$default_lease_ttl", AtMost: "default_lease_ttl"},
 		{Name: "max_lease_ttl", Topic: Leases, Type: lease, Default: "$max_lease_ttl", AtMost: "max_lease_ttl"},
-		{Name: "default_max_request_duration", Topic: Requests, Type: duration, AtMost: timeLimit, Recent: true},
-		{Name: "cluster_cipher_suites", Class: Bounded, Topic: TLS, Type: clusterSuites, Recent: true},
+		{Name: "default_max_request_duration", Topic: Requests, Type: duration, AtMost: timeLimit},
+		{Name: "cluster_cipher_suites", Class: Bounded, Topic: TLS, Type: clusterSuites},
 		{Name: "cache_size", Type: number(0, 1<<30)},
 		{Name: "disable_standby_reads", Only: "openbao", Type: boolean, Default: "true"},
 		{Name: "remove_irrevocable_lease_after", Only: "vault", Type: durationOrZero},
@@ -99,10 +99,10 @@ func listener() []Setting {
 	const members = "joins and rollouts need complete answers from the API's listener"
 	const cors = "the server ignores it here, and an origin could read its answers"
 	request := func(name, server string, t Type, limit string) Setting {
-		return Setting{Name: name, Only: server, Topic: Requests, Type: t, AtMost: limit, Recent: true}
+		return Setting{Name: name, Only: server, Topic: Requests, Type: t, AtMost: limit}
 	}
 	proxy := func(name string, class Class, t Type) Setting {
-		return Setting{Name: name, Class: class, Topic: Proxies, Type: t, Recent: true}
+		return Setting{Name: name, Class: class, Topic: Proxies, Type: t}
 	}
 	further := func(name, server string, t Type) Setting {
 		return Setting{Name: name, Only: server, Class: Bounded, Type: t, Further: true, Why: members}
@@ -112,14 +112,14 @@ func listener() []Setting {
 		{Name: "address", Class: Bounded, Type: listenAddress},
 		ours("cluster_address", "", "remove it; the parameter cluster_port of the bake sets the port"),
 
-		{Name: "tls_min_version", Topic: TLS, Type: tlsVersion, Default: "$tls_min_version", AtLeast: "tls_min_version", Recent: true},
-		{Name: "tls_max_version", Topic: TLS, Type: tlsVersion, AtLeast: "tls_min_version", Recent: true},
-		{Name: "tls_cipher_suites", Class: Bounded, Topic: TLS, Type: suites, Recent: true},
+		{Name: "tls_min_version", Topic: TLS, Type: tlsVersion, Default: "$tls_min_version", AtLeast: "tls_min_version"},
+		{Name: "tls_max_version", Topic: TLS, Type: tlsVersion, AtLeast: "tls_min_version"},
+		{Name: "tls_cipher_suites", Class: Bounded, Topic: TLS, Type: suites},
 		{Name: "tls_key_exchange_preferences", Only: "openbao", Topic: TLS, Type: words},
 		{Name: "tls_prefer_server_cipher_suites", Topic: TLS, Type: boolean},
-		{Name: "tls_require_and_verify_client_cert", Topic: TLS, Type: boolean, Recent: true},
+		{Name: "tls_require_and_verify_client_cert", Topic: TLS, Type: boolean},
 		{Name: "tls_client_ca_file", Topic: TLS, Type: certificates},
-		{Name: "tls_disable_client_certs", Topic: TLS, Type: boolean, Recent: true},
+		{Name: "tls_disable_client_certs", Topic: TLS, Type: boolean},
 		ours("tls_cert_file", "${server.run}/tls/tls.crt", certificate),
 		ours("tls_key_file", "${server.run}/tls/tls.key", certificate),
 		ours("tls_acme_*", "", `use issuer "acme" in the tls block of node.hcl`),
@@ -137,7 +137,7 @@ func listener() []Setting {
 		request("max_request_json_memory", "openbao", size, sizeLimit),
 		request("max_request_json_strings", "openbao", size, jsonLimit),
 		request("http_read_header_timeout", "", duration, timeLimit),
-		{Name: "http_read_timeout", Topic: Requests, Type: duration, Default: "$upload_timeout", AtMost: "upload_timeout", Recent: true},
+		{Name: "http_read_timeout", Topic: Requests, Type: duration, Default: "$upload_timeout", AtMost: "upload_timeout"},
 		{Name: "http_write_timeout", Topic: Requests, Type: durationOrZero},
 		{Name: "http_idle_timeout", Topic: Requests, Type: durationOrZero},
 		unsafe("disable_request_limiter", "false", "clients could overload the server", "").about(Requests),
@@ -149,8 +149,8 @@ func listener() []Setting {
 		proxy("x_forwarded_for_reject_not_authorized", Free, boolean),
 		proxy("x_forwarded_for_reject_not_present", Free, boolean),
 		proxy("x_forwarded_for_client_cert_header", Bounded, certificateHeader),
-		{Name: "x_forwarded_for_client_cert_header_decoders", Only: "vault", Topic: Proxies, Type: commaList, Recent: true},
-		{Name: "x_forwarded_for_client_cert_decoders", Only: "openbao", Topic: Proxies, Type: words, Recent: true},
+		{Name: "x_forwarded_for_client_cert_header_decoders", Only: "vault", Topic: Proxies, Type: commaList},
+		{Name: "x_forwarded_for_client_cert_decoders", Only: "openbao", Topic: Proxies, Type: words},
 		unsafe("x_forwarded_for_client_cert_keep_*", "false", "a client could claim any certificate", "").about(Proxies),
 
 		{Name: "custom_response_headers.*.*", Class: Bounded, Type: headerValues},
@@ -199,8 +199,8 @@ func raft() []Setting {
 
 func telemetry() []Setting {
 	return slices.Concat([]Setting{
-		{Name: "prometheus_retention_time", Type: durationOrZero, Default: "24h", Recent: true},
-		{Name: "disable_hostname", Type: boolean, Default: "true", Recent: true},
+		{Name: "prometheus_retention_time", Type: durationOrZero, Default: "24h"},
+		{Name: "disable_hostname", Type: boolean, Default: "true"},
 		{Name: "usage_gauge_period", Type: gaugePeriod},
 		{Name: "lease_metrics_epsilon", Type: duration},
 		{Name: "prefix_filter", Type: prefixFilter},
@@ -234,10 +234,10 @@ func consul() []Setting {
 		{Name: "service_address", Type: wordOrEmpty},
 		{Name: "service_meta", Type: jsonObject},
 		{Name: "disable_registration", Type: quotedBoolean},
-		{Name: "token", Type: secret, Recent: true},
+		{Name: "token", Type: secret},
 		{Name: "tls_ca_file", Type: certificates},
 		{Name: "tls_cert_file", Type: certificates},
-		{Name: "tls_key_file", Type: secret, Recent: true},
+		{Name: "tls_key_file", Type: secret},
 		{Name: "tls_min_version", Type: tlsVersion},
 		unsafe("tls_skip_verify", "false", "anybody on the way could read the token", "set tls_ca_file"),
 	}, each(duration, "check_timeout", "reconcile_timeout"))

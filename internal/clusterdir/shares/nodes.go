@@ -34,7 +34,7 @@ func (k *Keeper) download(ctx context.Context, n clusterdir.Node) error {
 	pending, err := holder.Outstanding(ctx, []*nodeclient.Node{n.Node})
 	for _, p := range pending {
 		c := keyshares.CopyOf(p.Envelope, keyshares.Proof{})
-		c.Unfetched = takesDeposits(n) // An earlier release would not record the fetch.
+		c.Unfetched = true
 		k.learn(c, onNode)
 	}
 	return err

@@ -317,26 +317,6 @@ func TestDeletedHolderLeavesNoThresholdThatRequiresAll(t *testing.T) {
 	must.NoError(t, must.Get(beforeFirstStart.CheckKeyChange()).Err)
 }
 
-func TestSharesOfAnEarlierReleaseMoveInFromTheHoldersComputers(t *testing.T) {
-	s := newSite(t)
-	s.earlier = true
-	if s.keeper("alice").AwaitsFirstProofs() {
-		t.Error("outstanding shares make an existing cluster look new")
-	}
-	s.fetch("bob", "alice", "carol")
-	s.up()
-	s.requireTasks("lacks the key share of bob", "shares fetch")
-	if s.state().AwaitsFirstProofs() {
-		t.Error("an existing cluster is taken for a new one")
-	}
-	must.Get(s.keeper("bob").Write())
-	s.requireProven("alice", "bob")
-
-	s.earlier = false
-	s.keeper("carol").RecordProofs(t.Context())
-	s.requireTasks()
-}
-
 func TestRunningRekeyIsTheFirstTaskAndNamesTheHoldersOfItsStage(t *testing.T) {
 	s := newProvenSite(t)
 	s.remove("keys/holders/bob.pub")

@@ -37,7 +37,6 @@ type site struct {
 	keys      map[string]*age.X25519Identity
 	homes     map[string]string // the context files
 	required  raftdata.Keys
-	earlier   bool // the nodes take no deposits
 }
 
 func (*site) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: "prod"} }
@@ -134,7 +133,6 @@ func (s *site) observe(name string) (*clusterdir.Run, clusterdir.View) {
 	for i, state := range []string{operator.ServerActive, operator.ServerStandby} {
 		status := &operator.NodeStatus{Cluster: "prod", Server: operator.ServerStatus{State: state}, Shares: must.Get(nodestatus.ReadShares(s.roots[i]))}
 		status.Shares.Required = s.required
-		status.Shares.TakesDeposits = !s.earlier
 		client := must.Get(v.Session.Nodes(s.operators.Nodes[i].Address))[0]
 		v.Nodes = append(v.Nodes, clusterdir.Node{Node: client, Name: state, Status: status})
 	}

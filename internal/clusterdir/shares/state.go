@@ -99,7 +99,7 @@ func (s *State) leadingNode() clusterdir.Node {
 
 func takesDeposits(n clusterdir.Node) bool { return n.Status.Shares.TakesDeposits }
 
-// NodesTakeDeposits is false if all nodes that answer are of an earlier release. Holders must then commit their shares.
+// NodesTakeDeposits is false if no node answers with a running agent.
 func (s *State) NodesTakeDeposits() bool { return slices.ContainsFunc(s.view.Nodes, takesDeposits) }
 
 func (s *State) isWritten(c keyshares.Copy) bool {

@@ -96,10 +96,7 @@ func describeProof(p keyshares.Proof) string {
 }
 
 func (s *State) proofTask(text string) clusterdir.Task {
-	if s.NodesTakeDeposits() {
-		return task(text, s.dir.Command("unseal"))
-	}
-	return task(text+" The nodes run a release before 0.5.0, so the holder must then commit "+Dir+".", s.dir.Command("shares fetch"))
+	return task(text, s.dir.Command("unseal"))
 }
 
 // hasOnlyAdoptedShares reports whether the shares are from before the cluster had a directory.

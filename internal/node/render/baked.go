@@ -17,10 +17,10 @@ type Baked struct {
 	TLSMinVersion   string            // "tls12"
 	DefaultLeaseTTL string            // "1h"
 	MaxLeaseTTL     string            // "24h"
-	UploadTimeout   string            // "2h"; empty: the baseline is older than the parameter, and forbids the setting
+	UploadTimeout   string            // "2h"
 	APIPort         int
 	ClusterPort     int
-	OperatorPort    int            // 0: the baseline is older than the operator's API
+	OperatorPort    int
 	LogShipping     bool           // the image can ship the journal
 	LogPort         int            // of the journal's receiver
 	MetadataEgress  []netip.Prefix // addresses of metadata services that the firewall allows
@@ -67,7 +67,7 @@ func (b Baked) Image(server string) node.Image {
 	return image
 }
 
-// ResolverPort is the port of the resolver for names in firewall.egress; 0: the baseline is older than the resolver.
+// ResolverPort is the port of the resolver for names in firewall.egress.
 func (b Baked) ResolverPort() uint16 {
 	n, _ := port(b.Parameters, node.ResolverParameter)
 	return uint16(n)

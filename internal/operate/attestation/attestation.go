@@ -121,7 +121,7 @@ func (r *Result) warn(format string, arguments ...any) {
 // quote returns an attestation that is fresh, and bound to the key of the connection.
 func quote(ctx context.Context, node *nodeclient.Pinned) (*attest.Document, appraise.Machine, error) {
 	nonce := attest.Hex(rand.Text())
-	answer, err := call[messages.Attestation](ctx, node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()})
+	answer, err := nodeclient.Call[messages.Attestation](ctx, node.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, nodeclient.Options{})
 	if err != nil {
 		return nil, appraise.Machine{}, err
 	}
@@ -134,14 +134,6 @@ func quote(ctx context.Context, node *nodeclient.Pinned) (*attest.Document, appr
 	}
 	machine, err := appraise.VerifyBinding(document, nonce, node.Key, nil)
 	return document, machine, err
-}
-
-func call[R any](ctx context.Context, node *nodeclient.Pinned, operation string, parameters any) (R, error) {
-	result, err := nodeclient.Call[R](ctx, node.Node, operation, parameters, nodeclient.Options{})
-	if err != nil && operator.ErrorOf(err).Code == operator.Unknown {
-		return result, operator.Errorf(operator.Unknown, "upgrade the node first", "the node runs a release before 0.4.0, which cannot be vetted")
-	}
-	return result, err
 }
 
 func (p Policy) checkImage(d *attest.Document) error {

@@ -81,11 +81,6 @@ func TestSomeChecksCannotBeWaived(t *testing.T) {
 				return m.Quote(ctx, nonce, attest.Binding("another key"))
 			}
 		},
-		"before 0.4.0": func(m *machine) {
-			m.node.Quote = func(context.Context, attest.Hex, []byte) ([]byte, error) {
-				return nil, operator.Errorf(operator.Unknown, "", "this node has no such operation")
-			}
-		},
 	} {
 		m := boot(t, attesttest.Firmware{})
 		change(m)

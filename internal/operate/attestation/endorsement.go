@@ -26,7 +26,7 @@ const (
 
 // checkEndorsement checks that the key of a quote lives in a TPM that a trusted manufacturer has certified.
 func (r *Result) checkEndorsement(ctx context.Context, node *nodeclient.Pinned, key attest.Key, cas []*x509.Certificate) error {
-	identity, err := call[attest.Identity](ctx, node, operator.Identify, messages.IdentifyParameters{})
+	identity, err := nodeclient.Call[attest.Identity](ctx, node.Node, operator.Identify, messages.IdentifyParameters{}, nodeclient.Options{})
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func challenge(ctx context.Context, node *nodeclient.Pinned, key attest.Key, ind
 		return fmt.Errorf("cannot encrypt to the endorsement key: %w", err)
 	}
 	c := &attest.Challenge{Index: index, Credential: credential[sizeField:], Seed: seed[sizeField:]}
-	identity, err := call[attest.Identity](ctx, node, operator.Identify, messages.IdentifyParameters{Challenge: c})
+	identity, err := nodeclient.Call[attest.Identity](ctx, node.Node, operator.Identify, messages.IdentifyParameters{Challenge: c}, nodeclient.Options{})
 	if err == nil && subtle.ConstantTimeCompare(identity.Answer, secret) != 1 {
 		err = errors.New("its answer is wrong")
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -60,7 +59,7 @@ func onNode(ctx context.Context, n *nodeclient.Node) (Offers, error) {
 	return listThrough(ctx, n, operator.Archives)
 }
 
-// LatestThrough has a node list the newest archives in its object stores. Nodes of earlier releases do that only for admins.
+// LatestThrough has a node list the newest archives in its object stores. Nodes of 0.5.0 do that only for admins.
 func LatestThrough(ctx context.Context, n *nodeclient.Node) (Offers, error) {
 	offers, err := listThrough(ctx, n, operator.LatestStored)
 	if err != nil && operator.ErrorOf(err).Code == operator.Unknown {
@@ -96,13 +95,9 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 	return offers, err
 }
 
-// explain recognizes an earlier image, and a host that has today's hostcheck but was hardened by an earlier release.
+// explain recognizes a node of 0.5.0, which does not know the role fetcher.
 func explain(err error) error {
-	if code := operator.ErrorOf(err).Code; code != operator.Unknown && code != operator.Unavailable {
-		return err
-	}
-	return hints.With(fmt.Errorf("the node seems to run a release before 0.4.0, which hands out no archives: %s", operator.ErrorOf(err).Message),
-		"roll out a current image; until then, imagebuild snapshot fetch --node-config FILE reads an object store directly")
+	return err
 }
 
 // InStores lists object stores. With an error, it still returns what the others offer.

@@ -38,8 +38,7 @@ func Find(ctx context.Context, n *nodeclient.Node) (*Target, error) {
 		return nil, err
 	}
 	if status.Binding == nil {
-		return nil, hints.With(errors.New("the node's data is not encrypted, or its image is from a release before 0.4.0"),
-			"an encrypted node needs a current image before its firmware changes: see imagebuild help firmware")
+		return nil, errors.New("the node's data is not encrypted")
 	}
 	return &Target{Recipient: holder.Recipient{Pinned: pinned, Status: status}}, nil
 }

@@ -74,10 +74,6 @@ func (h *Holder) Connect(ctx context.Context, purpose keyshares.Purpose) (*Conne
 	if err == nil {
 		m.Seal, err = readSeal(ctx, m.Active.Node, messages.SealParameters{Data: true})
 	}
-	if isEarlierRelease(err) {
-		err = hints.With(errors.New("the active node's image is from a release before 0.4.0"),
-			"upgrade the nodes, or use the server's own command: see imagebuild help tasks-by-hand")
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", active[0].Address, err)
 	}

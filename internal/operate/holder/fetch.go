@@ -30,7 +30,7 @@ func Outstanding(ctx context.Context, nodes []*nodeclient.Node) ([]PendingShare,
 	var errs []error
 	for _, o := range nodeclient.Each(ctx, nodes, keptBy) {
 		all = append(all, o.Result...)
-		if o.Err != nil && !isEarlierRelease(o.Err) { // Those keep nothing.
+		if o.Err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", o.Node.Address, o.Err))
 		}
 	}
@@ -48,10 +48,6 @@ func keptBy(ctx context.Context, n *nodeclient.Node) ([]PendingShare, error) {
 		return nil
 	}})
 	return all, err
-}
-
-func isEarlierRelease(err error) bool {
-	return err != nil && operator.ErrorOf(err).Code == operator.Unknown
 }
 
 // Own returns the envelopes that this person can decrypt, and the others. It changes nothing.

@@ -18,9 +18,7 @@ import (
 
 // giveOne sends a share. Only the node knows whether it is the last proof, because other holders may act at the same time.
 func (m *Connection) giveOne(ctx context.Context, p messages.ApproveParameters) error {
-	if m.Seal.HoldsLastProof {
-		p.LastProof = messages.HoldProof
-	}
+	p.LastProof = messages.HoldProof
 	if err := m.request(ctx, operator.Approve, p); err != nil {
 		return err
 	}
@@ -92,7 +90,7 @@ func (m *Connection) secure(ctx context.Context, backup keyshares.Backup) (place
 	return "in " + directory + " on the computer that gave the last proof", err
 }
 
-// announce tells the members that would survive the active node. A member of an earlier release cannot be told.
+// announce tells the members that would survive the active node.
 func (m *Connection) announce(ctx context.Context, a raftdata.Announcement) error {
 	members, err := m.Session.Members(ctx)
 	if err != nil {
@@ -104,11 +102,7 @@ func (m *Connection) announce(ctx context.Context, a raftdata.Announcement) erro
 		}
 		_, err := nodeclient.Call[struct{}](ctx, member.Node, operator.ExpectRekey, messages.ExpectRekeyParameters{Announcement: a}, nodeclient.Options{})
 		serves := isActive(member) || member.Result.Server.State == operator.ServerStandby
-		switch {
-		case err == nil, !serves:
-		case isEarlierRelease(err):
-			m.say("warning: %s runs a release before 0.5.0, and would not notice a torn rekey", member.Node.Address)
-		default:
+		if err != nil && serves {
 			return hints.With(fmt.Errorf("your proof is the last one, and was not used, because %s cannot prepare for it: %s",
 				member.Node.Address, operator.ErrorOf(err).Message), "run the command again; imagebuild node status shows that node's disks")
 		}

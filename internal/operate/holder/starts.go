@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -126,7 +127,7 @@ func (u *Unsealer) consider(ctx context.Context, m member, past history) *Target
 	}
 	if past.accepted != nil {
 		t.Shares = past.accepted.Shares
-		t.Seal, t.Err = past.accepted.Recipient.recount(ctx)
+		t.Seal, t.Err = readSeal(ctx, past.accepted.Recipient.Node, messages.SealParameters{})
 		hasForgotten := t.Err == nil && t.Seal.Sealed && t.Seal.Nonce != past.accepted.Seal.Nonce
 		if !hasForgotten {
 			return t

@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
-	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // Recipient is a machine that has been checked, and may get a share.
@@ -24,8 +23,6 @@ type Recipient struct {
 	Machine appraise.Machine // zero: it has no TPM
 	// First means that this person has not trusted the machine before.
 	First bool
-
-	direct *vault.Client // the server of a node of an earlier release
 }
 
 // String describes the machine within a sentence.
@@ -91,10 +88,10 @@ func attested(ctx context.Context, n *nodeclient.Pinned, images []measure.Statem
 	nonce := attest.Hex(rand.Text())
 	answer, err := nodeclient.Call[messages.Attestation](ctx, n.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, nodeclient.Options{})
 	switch {
-	case err != nil && !isEarlierRelease(err):
+	case err != nil:
 		return appraise.Machine{}, err
 	case answer.Document == nil && len(images) > 0:
-		return appraise.Machine{}, errors.New("it has no TPM that could show what it has booted, or its image is too old to use it")
+		return appraise.Machine{}, errors.New("it has no TPM that could show what it has booted")
 	case answer.Document == nil:
 		return appraise.Machine{}, nil
 	}

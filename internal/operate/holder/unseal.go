@@ -180,7 +180,7 @@ func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
 		return err
 	}
 	t.Status = r.Status
-	t.Seal, err = r.readSeal(ctx)
+	t.Seal, err = readSeal(ctx, r.Node, messages.SealParameters{Data: true})
 	if err != nil {
 		return err
 	}
@@ -232,9 +232,7 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 		}
 		var err error
 		seal, err = readSeal(ctx, u.active, messages.SealParameters{Data: true})
-		if isEarlierRelease(err) {
-			seal.DataProblem = "the active node's image is from a release before 0.4.0"
-		} else if err != nil {
+		if err != nil {
 			return raftdata.Keys{}, fmt.Errorf("ask the active node which shares it requires: %w", err)
 		}
 	}
@@ -265,12 +263,10 @@ func (u *Unsealer) Give(ctx context.Context, targets []*Target) {
 
 func (t *Target) give(ctx context.Context) error {
 	for _, share := range t.Shares.List {
-		seal, err := t.Recipient.unseal(ctx, messages.UnsealParameters{Share: share, Migrate: t.Seal.Migration})
+		p := messages.UnsealParameters{Share: share, Migrate: t.Seal.Migration}
+		seal, err := entrust[messages.Seal](ctx, t.Recipient, operator.Unseal, p, nodeclient.Options{Expect: t.Recipient.Status.Node})
 		if err != nil {
 			return hints.With(err, t.failureHint)
-		}
-		if share.Holder != "" && seal.Sealed && !slices.Contains(seal.Tally.Given, share.Holder) {
-			seal.Tally.Given = append(seal.Tally.Given, share.Holder) // The server's own API knows no names.
 		}
 		t.Seal = seal
 		if !seal.Sealed {
@@ -278,4 +274,14 @@ func (t *Target) give(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func readSeal(ctx context.Context, n *nodeclient.Node, p messages.SealParameters) (messages.Seal, error) {
+	return nodeclient.Call[messages.Seal](ctx, n, operator.Seal, p, nodeclient.Options{})
+}
+
+func (h *Holder) warnOfUnknownData(address string, seal messages.Seal) {
+	if seal.DataProblem != "" {
+		h.say("%s cannot say which shares it requires, so a wrong one would not be noticed at once: %s", address, seal.DataProblem)
+	}
 }

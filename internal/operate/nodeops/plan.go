@@ -135,11 +135,6 @@ func (p *Plan) checkCopies() error {
 			return hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.PrintableLines(reason)), page.Printable(hint))
 		}
 	}
-	for _, m := range p.replaced() {
-		if !m.Result.KeepsCopies {
-			p.warn("%s keeps no copy of its Raft data, because its hostcheck is too old for that.", m.Node.Address)
-		}
-	}
 	return nil
 }
 
@@ -155,7 +150,7 @@ func (p Plan) replaced() []Member {
 // nowhere else are kept even with NoCopy.
 func (p Plan) setsAside(m Member) bool {
 	isIrreplaceable := slices.ContainsFunc(p.irreplaceable, isAt(m.Node.Address))
-	return m.Result.KeepsCopies && (!p.NoCopy || isIrreplaceable)
+	return !p.NoCopy || isIrreplaceable
 }
 
 // giveUp refuses to go on without what only one node has stored, unless the admin has chosen the node to keep.

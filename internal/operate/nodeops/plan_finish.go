@@ -96,14 +96,7 @@ func (p *Plan) checkReset(m, active Member) error {
 		p.warnOfUnrecorded(m, active)
 		return nil
 	}
-	if err := p.giveUp(m, lost, "--keep "+active.Node.Address+" goes on without these writes, and that node keeps a copy of them"); err != nil {
-		return err
-	}
-	if !m.Result.KeepsCopies && !p.NoCopy {
-		return hints.With(fmt.Errorf("%s %s, and its hostcheck is too old to keep a copy of them", m.Node.Address, lost.because),
-			"copy the node's disk, and then pass --no-copy")
-	}
-	return nil
+	return p.giveUp(m, lost, "--keep "+active.Node.Address+" goes on without these writes, and that node keeps a copy of them")
 }
 
 // warnOfUnrecorded warns if a node was left out by a recovery of an older hostcheck, so that its log cannot be compared.

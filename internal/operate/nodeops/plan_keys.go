@@ -12,7 +12,7 @@ const revivesShares = "The recovery makes these earlier shares valid again, also
 // warnOfMissedRekey says which key shares a cluster will require that goes on with the data of one node.
 func (p *Plan) warnOfMissedRekey(kept Member, answered []Member) {
 	keys := kept.Result.Keys
-	if keys.Digest == "" { // The node is of an earlier release.
+	if keys.Digest == "" { // The node has not said which shares its data requires.
 		return
 	}
 	address, required := kept.Node.Address, keyshares.Origin(keys.Rekey)

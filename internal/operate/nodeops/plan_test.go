@@ -18,7 +18,7 @@ import (
 
 // member is a leaderless member of a cluster of five, which are named a to e.
 func member(id string, term, index uint64, changes ...func(*messages.Survey)) Member {
-	s := messages.Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless, KeepsCopies: true}
+	s := messages.Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless}
 	s.Raft.Last = raftdata.Position{Term: term, Index: index}
 	for _, other := range "abcde" {
 		s.Raft.Members = append(s.Raft.Members, raftdata.Peer{ID: string(other), Address: string(other) + ":8201"})
@@ -40,7 +40,6 @@ func TestPlanOfARecovery(t *testing.T) {
 	damaged := func(s *messages.Survey) { s.Problem = "damaged" }
 	removed := func(s *messages.Survey) { s.Raft.Removed = true }
 	pending := func(s *messages.Survey) { s.Raft.Pending = true }
-	old := func(s *messages.Survey) { s.KeepsCopies = false }
 	lastIsNonVoter := func(s *messages.Survey) { s.Raft.Members[4].NonVoter = true }
 	// wentOn makes a node one that was recovered alone when its log ended at a position.
 	wentOn := func(term, index uint64) func(*messages.Survey) {
@@ -107,9 +106,6 @@ func TestPlanOfARecovery(t *testing.T) {
 		"a node that was spared is reset on request": {
 			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)}, request: Request{Keep: "a"},
 			want: "reset b, 0 missing [b was left out"},
-		"an old node is not reset if it cannot keep a copy of what only it has": {
-			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held, old)}, request: Request{Keep: "a"},
-			want: "too old to keep a copy"},
 		"a later term does not hide what a recovery has left out": {
 			members: []Member{member("a", 7, 900, wentOn(5, 100)), member("b", 5, 150), member("c", 5, 150), member("d", 5, 150)},
 			want:    "b was left out of a recovery"},
@@ -179,8 +175,6 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("a", 6, 12, alone, active), member("b", 0, 0, is(cluster.AwaitsKeys))}, want: "needs no recovery"},
 		"a node returns to its copy although another one is active": {
 			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, request: Request{Action: messages.Undo, Keep: "b"}, want: "recover b"},
-		"an old node warns that a return keeps no copy": {
-			members: []Member{member("b", 5, 9, hasCopy, old)}, request: Request{Action: messages.Undo, Keep: "b"}, want: "b keeps no copy"},
 		"a clone is not taken for the member": {
 			members: []Member{member("a", 5, 9), {Node: &nodeclient.Node{Address: "x"}, Result: member("a", 5, 9).Result}},
 			want:    "a and x have the same node id"},

@@ -41,7 +41,7 @@ func observe(ctx context.Context, m Member, members []*nodeclient.Node) (proof, 
 	own := observer{name: "this client", connect: func(ctx context.Context) ([]link.Link, error) {
 		return m.Node.Links(ctx, m.Result.APIAddr), nil
 	}}
-	all := []observer{own, destinationsOf(m.Node, "the node")}
+	all := []observer{own, destinationsOf(m.Node)}
 	others := slices.DeleteFunc(slices.Clone(members), func(n *nodeclient.Node) bool { return n == m.Node })
 	for _, other := range SurveyAll(ctx, others, messages.SurveyParameters{}) {
 		if other.Err == nil && other.Result.NodeID != m.Result.NodeID {
@@ -60,21 +60,17 @@ func observe(ctx context.Context, m Member, members []*nodeclient.Node) (proof, 
 	return slices.DeleteFunc(all, hasNothingToLose), ctx.Err()
 }
 
-// memberObserver has a member connect to the node with an id. A member of an earlier release can only try its own
-// destinations, which include the leaders of its join block.
+// memberObserver has a member connect to the node with an id.
 func memberObserver(m Member, nodeID string) observer {
 	name := "the member " + m.Node.Address
-	if !m.Result.AwaitsVerdicts {
-		return destinationsOf(m.Node, name)
-	}
 	return observer{name: name, member: true, connect: func(ctx context.Context) ([]link.Link, error) {
 		return nodeclient.Call[[]link.Link](ctx, m.Node, operator.Connect, messages.ConnectParameters{Member: nodeID}, nodeclient.Options{})
 	}}
 }
 
 // destinationsOf has a node connect to all that its node.hcl names, such as its seal and its backup store.
-func destinationsOf(n *nodeclient.Node, name string) observer {
-	return observer{name: name, connect: func(ctx context.Context) ([]link.Link, error) {
+func destinationsOf(n *nodeclient.Node) observer {
+	return observer{name: "the node", connect: func(ctx context.Context) ([]link.Link, error) {
 		result, err := nodeclient.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, nodeclient.Options{})
 		return linksOf(result), err
 	}}

@@ -60,11 +60,7 @@ func (v *recovery) seen(m Member) *messages.Seen {
 }
 
 func surveyed(m Member) *messages.Seen {
-	seen := &messages.Seen{HeldAt: m.Result.HeldAt}
-	if m.Result.KeepsCopies {
-		seen.Members = m.Result.Raft.Members
-	}
-	return seen
+	return &messages.Seen{HeldAt: m.Result.HeldAt, Members: m.Result.Raft.Members}
 }
 
 // hold stops the servers. If a node refuses, it starts the others again, because that node may have seen an active one.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
@@ -67,9 +66,6 @@ func (r Runner) reload(ctx context.Context, v NodeStep, request Reload, members 
 	if p.Credentials, err = signCredentials(v.Member, request.Credentials); err != nil {
 		return Change{Node: v.Node, Err: err}
 	}
-	if !v.Result.AwaitsVerdicts {
-		return r.reloadEarlierRelease(ctx, v, p, request.NoProof, members)
-	}
 	if p.Vouchers, err = vouchers(v.Member, request.Content); err != nil {
 		return Change{Node: v.Node, Err: err}
 	}
@@ -111,8 +107,7 @@ func signCredentials(m Member, request credential.Request) (credential.Request, 
 		return request, nil
 	}
 	if m.Result.Credentials == nil {
-		return request, operator.Errorf(operator.Refused, "upgrade the node first, or change the credential at its source",
-			"the node runs a release before 0.4.0, whose credentials cannot be changed")
+		return request, errors.New("the node has not reported its credentials")
 	}
 	request.Vouchers = map[string]*configsig.Voucher{}
 	for name, value := range request.Values {
@@ -123,23 +118,6 @@ func signCredentials(m Member, request credential.Request) (credential.Request, 
 		request.Vouchers[name] = v
 	}
 	return request, nil
-}
-
-// signedForUpgrade attaches the voucher to a file for a node of an earlier release, if that node can be upgraded in
-// place. The next image could not verify the file otherwise.
-func signedForUpgrade(m Member, sent []byte) ([]byte, error) {
-	if sent == nil || m.Result.Slots == nil {
-		return sent, nil
-	}
-	v, err := m.Node.Vouch(configsig.Sent, node.Digest(sent))
-	if err != nil {
-		return nil, err
-	}
-	signed, err := v.Attach(sent)
-	if len(signed) > node.MaxConfigSize {
-		return sent, nil // The node would refuse it. The trial of an upgrade still protects the file.
-	}
-	return signed, err
 }
 
 // reloadOnTrial requests the reload, and answers the node's challenge while that request runs. Only the node's result
@@ -186,29 +164,4 @@ func (r Runner) answer(ctx context.Context, m Member, c messages.Challenge, befo
 		return fmt.Errorf("this client could not connect to the node again: %s", operator.ErrorOf(err).Message)
 	}
 	return nil
-}
-
-// reloadEarlierRelease reloads a node that keeps its change without a verdict. The proof then only protects the nodes
-// that have not had their turn.
-func (r Runner) reloadEarlierRelease(ctx context.Context, v NodeStep, p messages.ReloadParameters, noProof bool, members []*nodeclient.Node) Change {
-	var err error
-	if p.Content, err = signedForUpgrade(v.Member, p.Content); err != nil {
-		return Change{Node: v.Node, Err: err}
-	}
-	if noProof {
-		return r.ask(ctx, v.Member, operator.Reload, p)
-	}
-	before, err := observe(ctx, v.Member, members)
-	if err != nil {
-		return Change{Node: v.Node, Err: err}
-	}
-	c := r.ask(ctx, v.Member, operator.Reload, p)
-	if c.Err != nil {
-		return c
-	}
-	if worse := r.compare(ctx, before, !messages.ListensToMembers(c.Result.Condition)); worse != nil {
-		c.Err = hints.With(fmt.Errorf("the node has kept a change that breaks new connections: %s", operator.ErrorOf(worse).Message),
-			"its release does not return by itself: correct the mistake, and reload this node again")
-	}
-	return c
 }

@@ -21,12 +21,6 @@ func runsImage(s messages.Survey, rootHash string) bool {
 
 // Check asks a node whether it accepts the image. It changes nothing.
 func (r Runner) Check(ctx context.Context, m Member, u Upgrade) Change {
-	// Such a node does not show whether its file is signed, so only the trial can tell.
-	keptByEarlierRelease := !m.Result.AwaitsVerdicts && slices.Contains(m.Result.Notices, node.KeptNotice)
-	if keptByEarlierRelease && !runsImage(m.Result, u.Image.RootHash) {
-		r.Progress(m.Node, "warning: the node uses a kept node.hcl, and falls back if the image cannot verify it; "+
-			"unless you have done so, "+node.KeptRemedy)
-	}
 	return r.offer(ctx, m, u, false)
 }
 
@@ -39,11 +33,6 @@ func (r Runner) Stage(ctx context.Context, m Member, u Upgrade) Change {
 func (r Runner) Cancel(ctx context.Context, nodes []*nodeclient.Node) []Change {
 	return nodeclient.Each(ctx, nodes, func(ctx context.Context, n *nodeclient.Node) (messages.Outcome, error) {
 		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, messages.UpgradeParameters{Cancel: true})
-		if c.Err != nil && operator.ErrorOf(c.Err).Code == operator.Malformed { // It does not know the parameter.
-			return c.Result, operator.Errorf(operator.Refused,
-				"interrupt the command that sends the image, or disconnect its machine: the staging then ends within a minute",
-				"the node's hostcheck is too old to cancel a staging")
-		}
 		return c.Result, c.Err
 	})
 }

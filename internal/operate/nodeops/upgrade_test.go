@@ -126,23 +126,7 @@ func TestSecondRunSucceedsOnlyIfItSeesTheServer(t *testing.T) {
 	}
 }
 
-func TestCancelNamesTheRemedyForANodeThatDoesNotKnowIt(t *testing.T) {
-	type earlierParameters struct {
-		Forget bool `json:"forget"`
-	}
-	site := operatortest.NewSite(t)
-	n := site.Start("n", worker.Handlers{
-		operator.Upgrade: worker.Handle(func(context.Context, *worker.Call, earlierParameters) (any, error) { return nil, nil }),
-	})
-	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
-	err := r.Cancel(t.Context(), []*nodeclient.Node{site.Client(n, operator.Admin)})[0].Err
-	if err == nil || !strings.Contains(hints.Render(err), "interrupt the command that sends the image") {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
-	const noticeOfEarlierRelease = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
 	site := operatortest.NewSite(t)
 	n := site.Start("n", worker.Handlers{
 		operator.Stage: func(context.Context, *worker.Call) (any, error) { return messages.Staging{}, nil },
@@ -155,21 +139,19 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 	u.Image.Tree = part
 	u.Image.Root = part
 	for name, c := range map[string]struct {
-		survey         messages.Survey
-		refuses, warns bool
+		survey  messages.Survey
+		refuses bool
 	}{
-		"an ignored file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{releasedIgnoredNotice}}, true, false},
-		"a verified file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{node.KeptNotice}}, false, false},
-		"an earlier release's file": {messages.Survey{Notices: []string{noticeOfEarlierRelease}}, false, true},
-		"no file":                   {messages.Survey{}, false, false},
+		"an ignored file": {messages.Survey{Notices: []string{releasedIgnoredNotice}}, true},
+		"a verified file": {messages.Survey{Notices: []string{node.KeptNotice}}, false},
+		"no file":         {messages.Survey{}, false},
 	} {
-		var said string
-		r := nodeops.Runner{Progress: func(_ *nodeclient.Node, sentence string) { said += sentence }}
+		r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
 		c.survey.Slots = &operator.Slots{Running: "old"}
 		err := r.Check(t.Context(), nodeops.Member{Node: site.Client(n, operator.Operator), Result: c.survey}, u).Err
 		refuses := strings.Contains(hints.Render(err), "reload --node-config")
-		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --node-config") != c.warns {
-			t.Errorf("%s: got %v after %q", name, err, said)
+		if refuses != c.refuses || (err != nil) != c.refuses {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
-	"github.com/strongroom/strongroom/internal/node/slot"
 )
 
 const (
@@ -100,9 +99,6 @@ func (r *reloading) describeCredentials(ctx context.Context) {
 	}
 	if store := (keystore.Store{Root: r.Root}); !store.Persistent() {
 		r.warnings = append(r.warnings, "a reboot loses the change until the node has created its encrypted partitions")
-	}
-	if slots := (slot.Node{Root: r.Root}); slots.CheckAlone() != nil {
-		r.warnings = append(r.warnings, "an upgrade has not ended, and an image of a release before 0.4.0 would use the source's values")
 	}
 }
 

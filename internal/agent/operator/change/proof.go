@@ -116,7 +116,7 @@ func (o *operation) prove(ctx context.Context, p messages.ReloadParameters, tria
 		return hints.With(err, proofHint)
 	}
 	if !p.Confirm {
-		return nil // The client is of an earlier release.
+		return nil
 	}
 	return o.awaitVerdict(ctx, trial)
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -47,9 +46,8 @@ type reloadableSite struct {
 	nodes    []*nodeclient.Node
 }
 
-// newReloadableSite returns three nodes, of a cluster whose fourth member is dead. earlier makes them nodes of a
-// release that knows no verdicts.
-func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadableSite {
+// newReloadableSite returns three nodes, of a cluster whose fourth member is dead.
+func newReloadableSite(t *testing.T, role operator.Role) *reloadableSite {
 	api := operatortest.NewSite(t)
 	s := &reloadableSite{Runner: nodeops.Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Second, Pace: time.Millisecond}}
 	var members []raftdata.Peer
@@ -69,7 +67,7 @@ func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadab
 		if err = errors.Join(err, m.use([]byte("previous"))); err != nil {
 			t.Fatal(err)
 		}
-		api.Start(m.id, m.handlers(earlier))
+		api.Start(m.id, m.handlers())
 		s.machines = append(s.machines, m)
 	}
 	session, err := nodeclient.Open(api.ContextFile(api.Issue(role)), "test")
@@ -84,15 +82,12 @@ func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadab
 	return s
 }
 
-func (m *reloadable) handlers(earlier bool) worker.Handlers {
+func (m *reloadable) handlers() worker.Handlers {
 	handlers := m.node.Handlers()
 	handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p messages.SurveyParameters) (any, error) {
 		survey, err := m.node.survey(ctx, c, p)
-		survey.Condition, survey.AwaitsVerdicts = cluster.Standby, !earlier
+		survey.Condition = cluster.Standby
 		survey.Slots = m.slots
-		if earlier {
-			survey.Credentials = nil
-		}
 		return survey, err
 	})
 	handlers[operator.Probe] = worker.Handle(func(context.Context, *worker.Call, struct{}) (diagnose.ProbeResult, error) {
@@ -102,15 +97,6 @@ func (m *reloadable) handlers(earlier bool) worker.Handlers {
 		}
 		return diagnose.ProbeResult{Attempts: []diagnose.Attempt{seal}}, nil
 	})
-	if earlier {
-		type parameters struct {
-			messages.StopParameters
-			Content []byte `json:"content"`
-		}
-		handlers[operator.Reload] = worker.Handle(func(_ context.Context, _ *worker.Call, p parameters) (messages.Outcome, error) {
-			return messages.Outcome{Condition: cluster.Standby}, m.use(p.Content)
-		})
-	}
 	return handlers
 }
 
@@ -170,22 +156,19 @@ func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
 	const untouched = "previous, previous, previous"
 	for name, c := range map[string]struct {
 		role          operator.Role
-		earlier       bool
 		file          string
 		noProof       bool
 		failure, want string
 	}{
-		"a good file":                  {operator.Admin, false, "good", false, "", "good, good, good"},
-		"the members are shut out":     {operator.Admin, false, "no way in", false, "can no longer connect to the API of the member at node-0", untouched},
-		"the node is shut in":          {operator.Admin, false, "no way out", false, "the node can no longer connect to the API of the member at node-1", untouched},
-		"the seal is out of reach":     {operator.Admin, false, "no seal", false, "the node can no longer connect to seal", untouched},
-		"an admin insists":             {operator.Admin, false, "no seal", true, "", "no seal, no seal, no seal"},
-		"an operator insists":          {operator.Operator, false, "", true, "only an admin may keep a change without its proof", untouched},
-		"a good file for older nodes":  {operator.Admin, true, "good", false, "", "good, good, good"},
-		"a wrong file for older nodes": {operator.Admin, true, "no seal", false, "does not return by itself", "no seal, previous, previous"},
+		"a good file":              {operator.Admin, "good", false, "", "good, good, good"},
+		"the members are shut out": {operator.Admin, "no way in", false, "can no longer connect to the API of the member at node-0", untouched},
+		"the node is shut in":      {operator.Admin, "no way out", false, "the node can no longer connect to the API of the member at node-1", untouched},
+		"the seal is out of reach": {operator.Admin, "no seal", false, "the node can no longer connect to seal", untouched},
+		"an admin insists":         {operator.Admin, "no seal", true, "", "no seal, no seal, no seal"},
+		"an operator insists":      {operator.Operator, "", true, "only an admin may keep a change without its proof", untouched},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newReloadableSite(t, c.role, c.earlier)
+			s := newReloadableSite(t, c.role)
 			wish := nodeops.Reload{NoProof: c.noProof}
 			if c.file != "" {
 				wish.Content = []byte(c.file)
@@ -202,7 +185,7 @@ func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
 }
 
 func TestMembersThatAreNotSelectedProveAReloadToo(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, false)
+	s := newReloadableSite(t, operator.Admin)
 	changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte("no way in")})
 	if err != nil || changes[0].Err == nil || s.machines[0].document() != "previous" {
 		t.Errorf("the node uses %q after %v and %v", s.machines[0].document(), changes, err)
@@ -210,7 +193,7 @@ func TestMembersThatAreNotSelectedProveAReloadToo(t *testing.T) {
 }
 
 func TestEachNodeGetsItsOwnFileAndShowsThatItIsOnTrial(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, false)
+	s := newReloadableSite(t, operator.Admin)
 	first := s.machines[0].node
 	isOnTrial := func() bool { return slices.Contains(node.Notices(first.Root), node.ReloadNotice) }
 	first.Reached = func(point string) error {
@@ -227,7 +210,7 @@ func TestEachNodeGetsItsOwnFileAndShowsThatItIsOnTrial(t *testing.T) {
 }
 
 func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, false)
+	s := newReloadableSite(t, operator.Admin)
 	m := s.machines[0]
 	m.node.Limits.Proof = 10 * time.Millisecond
 	var c messages.Challenge
@@ -244,7 +227,7 @@ func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
 }
 
 func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, false)
+	s := newReloadableSite(t, operator.Admin)
 	p := messages.ReloadParameters{Content: []byte("good")}
 	_, err := nodeclient.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, nodeclient.Options{})
 	if m := s.machines[0]; !strings.Contains(fmt.Sprint(err), "its server is down") || m.document() != "good" || !m.node.has(node.KeptConfigPath) {
@@ -254,7 +237,7 @@ func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
 
 func TestReloadReportsTheWarningsOfItsOutcome(t *testing.T) {
 	for file, want := range map[string]string{"good": "warning: no data: false", "no seal": "warning: beware"} {
-		s := newReloadableSite(t, operator.Admin, false)
+		s := newReloadableSite(t, operator.Admin)
 		changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte(file)})
 		if err != nil {
 			t.Fatal(err)
@@ -266,7 +249,7 @@ func TestReloadReportsTheWarningsOfItsOutcome(t *testing.T) {
 }
 
 func TestNodeThatIsNotConfiguredKnowsThatItHasNoData(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, false)
+	s := newReloadableSite(t, operator.Admin)
 	n := s.machines[0].node
 	n.Joiner = func() (*cluster.Joiner, error) { return nil, errors.New("not configured") }
 	n.Data = func(context.Context, raftdata.Request) (raftdata.State, error) { return raftdata.State{}, nil }
@@ -276,37 +259,18 @@ func TestNodeThatIsNotConfiguredKnowsThatItHasNoData(t *testing.T) {
 	}
 }
 
-func TestFileForAnEarlierReleaseWithSlotsContainsItsVoucher(t *testing.T) {
-	s := newReloadableSite(t, operator.Admin, true)
-	s.machines[0].slots = &operator.Slots{}
-	changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte("good")})
-	if err != nil || changes[0].Err != nil {
-		t.Fatal(changes, err)
-	}
-	document, attached := configsig.Detach([]byte(s.machines[0].document()))
-	if string(document) != "good" || attached == nil {
-		t.Fatalf("the node has %q", s.machines[0].document())
-	}
-	// A wrong signature would be reported before the missing CA.
-	if err := attached.Verify(configsig.Sent, node.Digest(document), nil, nil); !strings.Contains(fmt.Sprint(err), "not an operator") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestCredentialsNeedAnAdminAKnownNameAndThisRelease(t *testing.T) {
+func TestCredentialsNeedAnAdminAndAKnownName(t *testing.T) {
 	token := credential.Request{Values: credential.Values{node.CredentialToken: []byte("hush")}}
 	for want, c := range map[string]struct {
 		role    operator.Role
-		earlier bool
 		request credential.Request
 	}{
-		"only an admin may change credentials": {operator.Operator, false, token},
-		"only an admin":                        {operator.Operator, false, credential.Request{Restore: []string{node.CredentialOperatorCA}}},
-		"runs a release before 0.4.0":          {operator.Admin, true, token},
-		"no credential has the name":           {operator.Admin, false, credential.Request{Restore: []string{node.CredentialToken + "=hush"}}},
-		"given twice":                          {operator.Admin, false, credential.Request{Values: token.Values, Restore: token.Values.Names()}},
+		"only an admin may change credentials": {operator.Operator, token},
+		"only an admin":                        {operator.Operator, credential.Request{Restore: []string{node.CredentialOperatorCA}}},
+		"no credential has the name":           {operator.Admin, credential.Request{Restore: []string{node.CredentialToken + "=hush"}}},
+		"given twice":                          {operator.Admin, credential.Request{Values: token.Values, Restore: token.Values.Names()}},
 	} {
-		s := newReloadableSite(t, c.role, c.earlier)
+		s := newReloadableSite(t, c.role)
 		changes, err := s.Reload(t.Context(), s.nodes, nodeops.Reload{Credentials: c.request})
 		if err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ type Seal struct {
 	DataProblem string        `json:"data_problem,omitempty"`
 	Candidates  []string      `json:"candidates,omitempty"`  // hosts
 	LoginMount  string        `json:"login_mount,omitempty"` // of the cert auth method
-	// HoldsLastProof means that the node knows [ApproveParameters.LastProof].
+	// HoldsLastProof is always true. Without it, imagebuild 0.5.0 would not send [ApproveParameters.LastProof].
 	HoldsLastProof bool `json:"holds_last_proof,omitempty"`
 }
 

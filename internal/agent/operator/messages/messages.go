@@ -34,20 +34,18 @@ type Survey struct {
 	Notices      []string          `json:"notices,omitempty"`
 	APIAddr      string            `json:"api_addr,omitempty"`
 	ConfigDigest string            `json:"config_sha256,omitempty"` // of the node.hcl in use
-	// AwaitsVerdicts is false on a node of an earlier release, which refuses the newer [ReloadParameters].
+	Joins        bool              `json:"joins,omitempty"`         // its node.hcl has a join block
+	Credentials  *credential.State `json:"credentials,omitempty"`
+	// These two are always true. Without them, imagebuild 0.5.0 would reload without a trial, and reset without a copy.
 	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
-	Joins          bool `json:"joins,omitempty"` // its node.hcl has a join block
-	// Credentials is nil on a node of an earlier release, whose credentials cannot be changed.
-	Credentials *credential.State `json:"credentials,omitempty"`
-	// KeepsCopies says that the node knows [ResetParameters.KeepCopy], which an older hostcheck refuses.
-	KeepsCopies bool `json:"keeps_copies,omitempty"`
+	KeepsCopies    bool `json:"keeps_copies,omitempty"`
 	// LostByStop is as in [cluster.LocalState].
 	LostByStop bool `json:"lost_by_stop,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
 	Slots        *operator.Slots `json:"slots,omitempty"`
 	SlotsProblem string          `json:"slots_problem,omitempty"`
 
-	// Keys is set together with Raft, except by nodes of earlier releases.
+	// Keys is set together with Raft.
 	Keys    raftdata.Keys  `json:"keys,omitzero"`
 	Raft    raftdata.State `json:"raft,omitzero"`
 	Problem string         `json:"problem,omitempty"`     // why the Raft data cannot be read
@@ -98,7 +96,7 @@ type RecoverParameters struct {
 type Seen struct {
 	HeldAt time.Time         `json:"held_at,omitzero"`
 	Last   raftdata.Position `json:"last,omitzero"` // zero: the plan does not depend on it
-	// Members shows a recovery that has ended since the plan was made. Only nodes with [Survey.KeepsCopies] know it.
+	// Members shows a recovery that has ended since the plan was made.
 	Members []raftdata.Peer `json:"members,omitempty"`
 }
 

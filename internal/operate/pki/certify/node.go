@@ -51,8 +51,6 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 	}
 	offer, err := callWhenIdle[messages.SigningRequest](ctx, n, operator.RequestCertificate, nil)
 	switch {
-	case hasCode(err, operator.Unknown):
-		return Request{}, fmt.Errorf("%w: its image is from a release before 0.4.0", errOtherSource)
 	case errors.Is(err, operator.ErrNoClusterIssuer):
 		return Request{}, fmt.Errorf(`%w: its node.hcl has no issuer "cluster"`, errOtherSource)
 	case err != nil:

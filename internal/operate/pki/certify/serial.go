@@ -133,7 +133,7 @@ func askClaim(ctx context.Context, n *nodeclient.Node, serials []string) (claim,
 		return claim{}, err
 	}
 	offer, err := nodeclient.Call[messages.SigningRequest](ctx, n, operator.RequestCertificate, nil, nodeclient.Options{})
-	offersNothing := hasCode(err, operator.Unknown) || errors.Is(err, operator.ErrNoClusterIssuer)
+	offersNothing := errors.Is(err, operator.ErrNoClusterIssuer)
 	if err != nil && !offersNothing {
 		return claim{}, err
 	}
