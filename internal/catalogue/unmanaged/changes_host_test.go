@@ -64,7 +64,8 @@ var hostChanges = []change{
 	{"memory-core-dumps-off", "apport", func(m *machine) {
 		m.File("/proc/sys/kernel/core_pattern", "|/usr/share/apport/apport -p%p").SetUnit(host.Unit{Name: "apport.service", ActiveState: "active"})
 	}, control.Fail, "systemctl disable --now apport.service"},
-	{"memory-core-dumps-off", "GOTRACEBACK", func(m *machine) { m.process.Environment = []string{"GOTRACEBACK"} }, control.Fail, "remove GOTRACEBACK"},
+	{"memory-core-dumps-off", "GOTRACEBACK", func(m *machine) { m.process.Variables = map[string]string{"GOTRACEBACK": "crash"} }, control.Fail, "remove GOTRACEBACK"},
+	{"memory-core-dumps-off", "GOTRACEBACK without its value", func(m *machine) { m.process.Environment = []string{"GOTRACEBACK"} }, control.Unknown, "not in the recording"},
 	{"memory-core-dumps-off", "denied", deniedFile("/proc/sys/kernel/core_pattern"), control.Unknown, "permission denied"},
 
 	{"memory-crash-kernel-absent", "kdump", func(m *machine) {
@@ -120,7 +121,7 @@ var hostChanges = []change{
 	{"api-root-tokens-none", "denied", func(m *machine) { m.api = errDenied }, control.Unknown, "permission denied"},
 
 	{"api-user-lockout-effective", "off", configured("ui = true", "user_lockout \"all\" {\n disable_lockout = \"true\"\n}"), control.Fail, "remove user_lockout.all.disable_lockout"},
-	{"api-user-lockout-effective", "off by the environment", func(m *machine) { m.process.Environment = []string{"VAULT_DISABLE_USER_LOCKOUT"} }, control.Fail, "remove VAULT_DISABLE_USER_LOCKOUT"},
+	{"api-user-lockout-effective", "off by the environment", func(m *machine) { m.process.Variables = map[string]string{"VAULT_DISABLE_USER_LOCKOUT": "true"} }, control.Fail, "remove VAULT_DISABLE_USER_LOCKOUT"},
 	{"api-user-lockout-effective", "configuration denied", deniedFile("/etc/vault.d"), control.Unknown, "permission denied"},
 
 	{"api-audit-devices-two", "none", withDevices(), control.Fail, "install -d -o vault -g vault -m 700 /var/log/vault\nvault audit enable file file_path=/var/log/vault/audit.log"},

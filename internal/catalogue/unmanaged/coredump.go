@@ -25,7 +25,8 @@ var noCoreDumps = check{
 		}
 		r.running(func(s *Server) {
 			r.leavesNoCore(s, strings.TrimSpace(string(b)))
-			if s.Process.Variables["GOTRACEBACK"] == "crash" || s.unrecorded("GOTRACEBACK") != "" {
+			r.requireValues(s, "GOTRACEBACK")
+			if s.Process.Variables["GOTRACEBACK"] == "crash" {
 				r.fail(fmt.Sprintf("/proc/%d/environ", s.PID), "no GOTRACEBACK=crash",
 					"set: with the value crash, each panic ends in a core dump",
 					"# remove GOTRACEBACK from the unit and its environment files", s.restart())
@@ -119,10 +120,10 @@ var noCrashKernel = check{
 	id: "memory-crash-kernel-absent",
 	verify: func(r *run) {
 		const want = "no crash kernel"
-		for i, source := range crashSwitches {
+		for _, source := range crashSwitches {
 			b, err := r.ReadFile(source)
 			switch {
-			case isAbsent(err) || i > 0 && errors.Is(err, host.ErrNotRecorded):
+			case isAbsent(err):
 			case err != nil:
 				r.unknown(source, want, err)
 			case strings.TrimSpace(string(b)) == "0":
@@ -139,7 +140,7 @@ var noCrashKernel = check{
 		if len(r.out) > 0 {
 			return
 		}
-		if _, err := r.Stat("/sys/kernel"); err != nil && !errors.Is(err, host.ErrNotRecorded) {
+		if _, err := r.Stat("/sys/kernel"); err != nil {
 			r.unknown(crashSwitches[0], want, err)
 			return
 		}

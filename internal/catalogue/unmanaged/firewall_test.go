@@ -23,9 +23,8 @@ func othersListen(m *machine) {
 }
 
 func TestAFirewallWithGapsDoesNotPass(t *testing.T) {
-	const routes = "eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\n" +
-		"eth1\t0000000A\t00000000\t0001\t0\t0\t0\t00FFFFFF\ndocker0\t000011AC\t00000000\t0001\t0\t0\t0\t0000FFFF\n"
-	const addresses = "  |-- 192.0.2.2\n /32 host LOCAL\n  |-- 10.0.0.2\n /32 host LOCAL\n  |-- 172.17.0.1\n /32 host LOCAL\n"
+	bridge := link("docker0", "172.17.0.1/16")
+	bridge.Kind = "bridge"
 	for _, c := range []struct {
 		policy, rule string
 		want         control.Outcome
@@ -59,7 +58,8 @@ func TestAFirewallWithGapsDoesNotPass(t *testing.T) {
 		{"drop", "udp dport 60000-61000 accept", control.Pass},
 		{"drop", "tcp dport 8200 accept", control.Pass},
 	} {
-		h := hardened().host(t).File("/proc/1/net/route", routes).File("/proc/1/net/fib_trie", addresses).
+		h := hardened().host(t).
+			SetLinks(link("eth0", "192.0.2.2/0", "2001:db8::2/64"), link("eth1", "10.0.0.2/24"), bridge).
 			SetRuleset(nft.Ruleset{Tables: []nft.Table{{Family: "inet", Name: "filter", Chains: []nft.Chain{
 				{Name: "input", Type: "filter", Hook: "input", Policy: c.policy, Rules: []string{c.rule}},
 				{Name: "forward", Type: "filter", Hook: "forward", Policy: "drop"},

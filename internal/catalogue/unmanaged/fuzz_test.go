@@ -65,7 +65,6 @@ func FuzzNetworkTables(f *testing.F) {
 				t.Errorf("%s has no valid address", name)
 			}
 		}
-		parseRoutes(table)
 		parseAddresses6(table)
 		localAddresses(table)
 	})

@@ -1,12 +1,9 @@
 package unmanaged
 
 import (
-	"cmp"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"math/bits"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -29,7 +26,7 @@ type network struct {
 	guests  []reachable // where its own containers and virtual machines do
 	virtual []reachable // on interfaces where nothing arrives
 	routes  []route
-	links   map[string]netconf.Link // empty without netlink
+	links   map[string]netconf.Link
 }
 
 // guestInterface matches the interfaces that lead to the host's own containers and virtual machines.
@@ -40,9 +37,6 @@ var guestInterface = lazy.Regexp(
 func (r *run) network() (*network, error) {
 	n := &network{links: map[string]netconf.Link{}}
 	addresses, err := n.readLinks(r.Host)
-	if err != nil {
-		addresses, err = n.readProc(r.Host)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -95,32 +89,6 @@ func (n *network) readLinks(h host.Host) ([]reachable, error) {
 	return out, nil
 }
 
-// readProc is readLinks for recordings of earlier releases. /proc shows only the main routing table, and does not say
-// which interface has an IPv4 address.
-func (n *network) readProc(h host.Host) ([]reachable, error) {
-	table, err := h.ReadFile("/proc/1/net/route")
-	if err != nil {
-		return nil, err
-	}
-	n.routes = parseRoutes(string(table))
-	trie, err := h.ReadFile("/proc/1/net/fib_trie")
-	if err != nil {
-		return nil, err
-	}
-	var out []reachable
-	for _, address := range localAddresses(string(trie)) {
-		for _, route := range n.routesTo(address) {
-			length := cmp.Or(route.to.Bits(), address.BitLen())
-			out = append(out, reachable{route.name, netip.PrefixFrom(address, length)})
-		}
-	}
-	six, err := h.ReadFile("/proc/1/net/if_inet6")
-	if err != nil && !isAbsent(err) { // The file is absent if IPv6 is off.
-		return nil, err
-	}
-	return append(out, parseAddresses6(string(six))...), nil
-}
-
 // routesTo returns the narrowest routes that contain an address, which may be default routes.
 func (n *network) routesTo(address netip.Addr) []route {
 	var out []route
@@ -158,29 +126,6 @@ func (n *network) isOwn(address netip.Addr) bool {
 type route struct {
 	name string
 	to   netip.Prefix
-}
-
-// parseRoutes reads /proc/net/route.
-func parseRoutes(table string) []route {
-	const destination, mask = 1, 7
-	var out []route
-	for line := range strings.Lines(table) {
-		f := strings.Fields(line)
-		if len(f) <= destination {
-			continue
-		}
-		to, err := strconv.ParseUint(f[destination], 16, 32)
-		if err != nil {
-			continue // the heading
-		}
-		var ones uint64
-		if len(f) > mask {
-			ones, _ = strconv.ParseUint(f[mask], 16, 32)
-		}
-		address, _ := netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, uint32(to)))
-		out = append(out, route{f[0], netip.PrefixFrom(address, bits.OnesCount64(ones))})
-	}
-	return out
 }
 
 // parseAddresses6 reads /proc/net/if_inet6, whose fields are address, index, length, scope, flags and name.

@@ -132,8 +132,8 @@ func (s *Server) openListeners(ctx context.Context, h host.Host) openListeners {
 // assumedListeners probes the addresses in the configuration, for a server whose sockets could not be read.
 func (s *Server) assumedListeners(ctx context.Context, h host.Host, why error) openListeners {
 	var out openListeners
-	// Recordings of earlier releases have no sockets. Neither has a process that has ended, whose probes then fail.
-	if !errors.Is(why, host.ErrNotRecorded) && !isAbsent(why) || s.Config == nil || s.Config.Settings == nil {
+	// A process that has ended has no sockets, and its probes then fail.
+	if !isAbsent(why) || s.Config == nil || s.Config.Settings == nil {
 		out.err = why
 	}
 	for _, b := range s.listenerBlocks() {

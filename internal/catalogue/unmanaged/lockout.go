@@ -1,12 +1,12 @@
 package unmanaged
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/vault/config"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -30,7 +30,9 @@ var lockout = check{
 				"# remove "+oneLine(list(weak, ""))+" from the configuration, then: "+s.reload())
 		})
 		r.running(func(s *Server) {
-			if name := s.lockoutVariable(); name != "" {
+			r.requireValues(s, "VAULT_DISABLE_USER_LOCKOUT", "BAO_DISABLE_USER_LOCKOUT")
+			name, value := s.variable("DISABLE_USER_LOCKOUT")
+			if off, _ := strconv.ParseBool(value); off {
 				r.fail(fmt.Sprintf("/proc/%d/environ", s.PID), "on", name+" disables it",
 					"# remove "+name+" from the server's environment", s.restart())
 			}
@@ -80,22 +82,11 @@ func (s *Server) weakLockout() []string {
 	return out
 }
 
-// lockoutVariable returns the variable that disables the lockout of a running server, or "" if there is none.
-func (s *Server) lockoutVariable() string {
-	if name, value := s.variable("DISABLE_USER_LOCKOUT"); name != "" {
-		if off, _ := strconv.ParseBool(value); off {
-			return name
+// requireValues reports unknown for each variable that the process has, and whose value a capture lacks.
+func (r *run) requireValues(s *Server, names ...string) {
+	for _, name := range names {
+		if _, known := s.Process.Variables[name]; !known && slices.Contains(s.Process.Environment, name) {
+			r.unknown(fmt.Sprintf("/proc/%d/environ", s.PID), "the value of "+name, host.ErrNotRecorded)
 		}
-		return ""
 	}
-	return cmp.Or(s.unrecorded("VAULT_DISABLE_USER_LOCKOUT"), s.unrecorded(s.Product.EnvPrefix+"DISABLE_USER_LOCKOUT"))
-}
-
-// unrecorded returns the name of a variable if the process has it but its value is not known, as in the recordings of
-// earlier releases. Otherwise it returns "".
-func (s *Server) unrecorded(name string) string {
-	if _, known := s.Process.Variables[name]; known || !slices.Contains(s.Process.Environment, name) {
-		return ""
-	}
-	return name
 }

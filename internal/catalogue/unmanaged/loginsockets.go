@@ -37,9 +37,7 @@ func (r *run) loginSockets() ([]loginSocket, error) {
 			if socket.way != nil {
 				out.sockets = append(out.sockets, socket)
 			}
-			if !errors.Is(err, host.ErrNotRecorded) { // Earlier releases recognised a socket by its name.
-				out.err = errors.Join(out.err, err)
-			}
+			out.err = errors.Join(out.err, err)
 		}
 		return out
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
@@ -69,9 +71,7 @@ func hardened() *machine {
 		File("/opt/vault/tls/tls.crt", "").File("/opt/vault/tls/tls.key", "").Chmod("/opt/vault/tls/tls.key", 0o640).Chown("/opt/vault/tls/tls.key", 0, 998).
 		File("/proc/sys/kernel/core_pattern", "core\n").File("/proc/sys/fs/suid_dumpable", "0\n").File("/sys/kernel/kexec_crash_loaded", "0\n").
 		File("/sys/kernel/security/lsm", "lockdown,capability,yama,apparmor").File("/proc/700/attr/current", "vault (enforce)\n").
-		File("/proc/1/net/route", "Iface\tDestination\tGateway\neth0\t00000000\t010200C0\n").
-		File("/proc/1/net/fib_trie", "  |-- 127.0.0.1\n     /32 host LOCAL\n  |-- 192.0.2.2\n     /32 host LOCAL\n").
-		File("/proc/1/net/if_inet6", "20010db8000000000000000000000002 02 40 00 80 eth0\n").
+		SetLinks(link("eth0", "192.0.2.2/0", "2001:db8::2/64")).
 		Directory("/sys/class/net/eth0", 0o755).Directory("/sys/class/net/lo", 0o755).
 		Symlink("/proc/700/cwd", "/").Directory("/proc/700/fd", 0o500).
 		File("/etc/rsyslog.conf", "*.* @@logs.example.com:6514\n").
@@ -205,4 +205,15 @@ func text(all []control.Observation) string {
 		b.WriteString("\n" + o.Fix + "\n")
 	}
 	return b.String()
+}
+
+// link has a route to the network of each of its addresses.
+func link(name string, addresses ...string) netconf.Link {
+	l := netconf.Link{Name: name}
+	for _, text := range addresses {
+		address := netip.MustParsePrefix(text)
+		l.Addresses = append(l.Addresses, address)
+		l.Routes = append(l.Routes, netconf.LinkRoute{To: address.Masked()})
+	}
+	return l
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
@@ -58,7 +60,8 @@ func (h completed) ReadDir(dir string) ([]string, error) {
 	return names, err
 }
 
-// keyless completes a recording that is older than the search for keys. The tests store none on their machines.
+// keyless completes a recording that is older than the search for keys, and than netlink. The tests store no keys on their
+// machines, which all have the same port.
 type keyless struct{ host.Host }
 
 func (h keyless) ServerKeys(ctx context.Context, scope keysearch.Scope) (keysearch.Result, error) {
@@ -67,6 +70,12 @@ func (h keyless) ServerKeys(ctx context.Context, scope keysearch.Scope) (keysear
 		err = nil
 	}
 	return found, err
+}
+
+func (keyless) Links() ([]netconf.Link, error) {
+	port := link("enp0s1", "10.0.2.65/24", "fe80::5054:ff:fe00:241/64")
+	port.Routes = append(port.Routes, netconf.LinkRoute{To: netip.MustParsePrefix("0.0.0.0/0")})
+	return []netconf.Link{port}, nil
 }
 
 // TestRecorded replays real machines with real servers. The tests of internal/testkit/stockdebian set them up. A check that

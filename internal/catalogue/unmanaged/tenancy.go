@@ -90,7 +90,7 @@ func (r *run) newCensus(processes []host.ProcessSummary) *census {
 		c.byPID[p.PID] = p
 	}
 	c.root = strings.TrimSuffix(strings.TrimSuffix(c.byPID[1].ControlGroup, "/init.scope"), "/")
-	self, _ := r.Lstat("/proc/self") // Recordings of earlier releases have only the name.
+	self, _ := r.Lstat("/proc/self") // Without it, the name must do.
 	for _, p := range processes {
 		isOurs := p.Name == "hostcheck" || strconv.Itoa(p.PID) == self.Target ||
 			slices.ContainsFunc(r.servers, func(s *Server) bool { return s.PID == p.PID })
