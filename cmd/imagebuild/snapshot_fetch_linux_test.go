@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"os"
@@ -25,9 +24,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
 		return "test", []snapshot.Sink{snapshot.File{Directory: storedArchives}}, nil
 	}}.Handlers()
-	handlers[operator.Status] = func(context.Context, *worker.Call) (any, error) {
-		return operator.NodeStatus{Image: operator.Image{FeatureLevel: feature.Current}}, nil
-	}
+	handlers[operator.Status] = statusOfLevel(feature.Current)
 	site := operatortest.NewSite(t)
 	current := site.Start("current", handlers)
 	site.Start("earlier", worker.Handlers{operator.Status: statusOfLevel(0)})

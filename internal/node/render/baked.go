@@ -38,7 +38,7 @@ func BakedFrom(parameters map[string]string) (Baked, error) {
 	logs, logsErr := port(parameters, "log_port")
 	metadata, metadataErr := networks(parameters, "metadata_egress")
 	operator, operatorErr := port(parameters, "operator_port")
-	if _, known := parameters["operator_port"]; !known {
+	if _, known := parameters["operator_port"]; !known { // A restore test also reads images that are too old to install.
 		operatorErr = nil
 	}
 	if err := errors.Join(operatorErr, apiErr, clusterErr, logsErr, metadataErr); err != nil {
