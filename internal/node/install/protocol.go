@@ -44,11 +44,10 @@ type Message struct {
 	RootHash string `json:"root_hash"` // of the installer's image
 	Step     Step   `json:"step"`
 	Text     string `json:"text,omitempty"`
-	// Examines says that the installer knows [Assignment.Examine]. Those of earlier images do not. They also take a
-	// disk that looks empty for erased.
+	// Examines is always true. Without it, imagebuild 0.5.0 would not send [Assignment.Examine].
 	Examines bool     `json:"examines,omitempty"`
 	Finding  *Finding `json:"finding,omitempty"` // nil until the installer has looked at the disk
-	Erasure  *Erasure `json:"erasure,omitempty"` // nil until it has erased the disk, and from earlier images
+	Erasure  *Erasure `json:"erasure,omitempty"` // nil until it has erased the disk
 }
 
 // Assignment is what an installer has to do.

@@ -142,7 +142,7 @@ func (s *server) carryOut(ctx context.Context, w *installWindow) (*installWindow
 		return w, s.await(ctx, w, s.rack.Limits.Wait)
 	}
 	if w.bmc == nil {
-		w.say("its installer is that of an earlier image: start it from the network once more")
+		w.say("its installer is that of an earlier run: start it from the network once more")
 	} else if err := w.bmc.PowerOff(ctx); err != nil {
 		return w, err
 	}

@@ -61,22 +61,22 @@ func (m *machine) checkDiskToErase(ctx context.Context, f install.Finding) error
 		return hints.With(errors.New("its disk does not say whose node it has, and it may be that of "+other.Name),
 			"check mac and bmc of both machines in the inventory, and start "+other.Name+" first")
 	}
-	earlierInstaller := f.Selector == ""
+	isExamined := f.Selector != "" // The installer of an earlier run may be past that step.
 	cutStoppedOwnNode := m.node != nil && m.BMC != nil
-	if !earlierInstaller || cutStoppedOwnNode {
+	if isExamined || cutStoppedOwnNode {
 		return nil
 	}
 	// If the records are lost and all nodes are silent, nothing even says which machines are members.
 	if other := m.confusable(func(other *machine) bool { return !runs(other) }); other != nil {
-		return hints.With(errors.New("the installer of this image cannot say whose node the disk has, and it may be "+
-			"that of "+other.Name), "restore rack.state, or set image to a newer bake; if "+other.Name+" has no node "+
+		return hints.With(errors.New("the installer has not said whose node the disk has, and it may be "+
+			"that of "+other.Name), "restore rack.state, or run the command again; if "+other.Name+" has no node "+
 			"that you need, take it out of the inventory for this command")
 	}
 	return nil
 }
 
 // diskOwner returns the machine whose record names the disk, or else whose Raft address the disk's node.hcl has, or
-// nil. The installers of earlier images report neither.
+// nil.
 func (m *machine) diskOwner(f install.Finding) *machine {
 	recorded := m.first(func(c *machine) bool { return f.ID != "" && c.record.Disk == f.ID })
 	if recorded != nil {

@@ -101,28 +101,10 @@ func TestAMemberReturnsIfItsReplacementCannotFinish(t *testing.T) {
 	}
 }
 
-// Such an installer acts on the reply to its hello, and cannot be held back once it has been told to erase.
-func TestAnEarlierInstallerIsNotToldToEraseBeforeItHasShownTheDisk(t *testing.T) {
-	for step, node := range map[install.Step]bool{install.StepPresent: true, install.StepSeed: false} {
-		s, first := expecting(t, install.Assignment{})
-		v := heldWindow(first.machine, install.Assignment{Erase: true, Install: true})
-		s.expect(v)
-		if reply := s.post("a", message(install.StepHello)); reply.Erase || !reply.Install {
-			t.Errorf("the reply to its hello is %+v", reply)
-		}
-		if reply := s.post("a", message(step)); reply.Seed != nil {
-			t.Error("it has got the secrets")
-		}
-		if f := <-v.found; f.Node != node || v.canGoOn() {
-			t.Errorf("%s: the finding is %+v, and it can go on: %t", step, f, v.canGoOn())
-		}
-	}
-}
-
 func TestAnInstallerThatAnotherRunHasStartedForAnotherDiskGetsNoAssignment(t *testing.T) {
 	s, v := expecting(t, install.Assignment{Erase: true})
 	body, _ := json.Marshal(install.Message{Identity: install.Identity{MACs: []string{testMAC}, UUID: testUUID},
-		RootHash: rootHash, Step: install.StepExamined, Examines: true, Finding: &install.Finding{Selector: "id:other"}})
+		RootHash: rootHash, Step: install.StepExamined, Finding: &install.Finding{Selector: "id:other"}})
 	if s.post("a", body).Erase {
 		t.Error("it may erase")
 	}

@@ -143,16 +143,7 @@ func (m *machine) checkRestart() error {
 		return hints.With(fmt.Errorf("it is on, and may be %s, which no machine block describes", m.outsiders[0].Name),
 			"correct the addresses in the inventory; if the machine's console shows that it is not in use, shut it down there")
 	}
-	if other := m.possibleEarlierNode(); other != nil {
-		return hints.With(fmt.Errorf("it is on, and may be the machine of %s", other.Name),
-			"restore rack.state; if the machine's console shows that it is not in use, shut it down there")
-	}
 	return m.checkPowerCut()
-}
-
-// possibleEarlierNode is possibleOwner among the nodes that answer, and are too old to report their hardware.
-func (m *machine) possibleEarlierNode() *machine {
-	return m.possibleOwner(func(other *machine) bool { return other.node == nil || len(other.node.MACs) > 0 })
 }
 
 // checkUnseenEnrolment returns an error if the firmware must not be changed before the installer has seen the disk.

@@ -20,7 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestAnEarlierInstallerErasesNoNodeThatMayBeAnotherSilentMachines(t *testing.T) {
+func TestUnexaminedDiskIsNotErasedWithANodeThatMayBeAnotherSilentMachines(t *testing.T) {
 	s := newSite(t, 2)
 	check := func(names ...string) error {
 		machines, done, err := s.observe(t.Context(), names)
@@ -131,7 +131,7 @@ func TestSwappedHardwareIsRefusedWithAnyOneWitness(t *testing.T) {
 	for want, silence := range map[string]func(*site){
 		"recorded for m2": func(s *site) {
 			for _, b := range s.machines {
-				b.status.MACs = nil // as the nodes of earlier releases report
+				b.status.MACs = nil
 			}
 		},
 		"runs on a machine without the MAC address": (*site).loseRecords,

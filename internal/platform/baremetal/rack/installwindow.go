@@ -207,8 +207,7 @@ var errHeld = errors.New("the disk and the cluster are being checked first")
 
 // hold passes on what a message says about the disk, and reports whether the installer must wait.
 //
-// The installer of an earlier image cannot be asked to examine the disk. It is told to install, which destroys nothing:
-// it restarts from a disk that has a node, and writes an empty disk up to where it needs the seed.
+// An installer that an earlier run has released is past its examination, and is held at its next step.
 func (w *installWindow) hold(m install.Message) bool {
 	var f install.Finding
 	switch {
@@ -218,7 +217,7 @@ func (w *installWindow) hold(m install.Message) bool {
 	case m.Step == install.StepSeed:
 		w.waiting = !w.Erase
 	case m.Step == install.StepErased: // An earlier run has let it erase.
-		w.waiting = m.Examines || !w.Erase
+		w.waiting = true
 	case m.Step == install.StepPresent && w.Erase:
 		f.Node = true
 		w.waiting = false
@@ -273,7 +272,7 @@ func sameUUID(a, b string) bool {
 func (w *installWindow) step(m install.Message, assets *installAssets) (reply install.Reply, err error) {
 	switch m.Step {
 	case install.StepHello:
-		reply.Assignment = w.firstAssignment(m)
+		reply.Assignment = install.Assignment{Disk: w.Disk, Examine: true, Interrupted: w.interruptedErasure()}
 	case install.StepExamined:
 		if w.held || m.Finding == nil || m.Finding.Selector != w.Disk {
 			return reply, hints.With(errors.New("the installer of an earlier run has examined another disk"),
@@ -337,17 +336,6 @@ func (w *installWindow) ownDisk(m install.Message) string {
 		return m.Finding.ID
 	}
 	return ""
-}
-
-// firstAssignment is the reply to an installer's hello.
-func (w *installWindow) firstAssignment(m install.Message) install.Assignment {
-	switch {
-	case m.Examines:
-		return install.Assignment{Disk: w.Disk, Examine: true, Interrupted: w.interruptedErasure()}
-	case w.held:
-		return install.Assignment{Disk: w.Disk, Install: true}
-	}
-	return w.Assignment
 }
 
 // deliver records that the installer gets the secrets, before it does. The same installer may ask again, because the

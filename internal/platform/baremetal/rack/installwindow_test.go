@@ -125,7 +125,7 @@ func BenchmarkInstallerMessageWithFiftyPorts(b *testing.B) {
 	s, _ := expecting(b, install.Assignment{Install: true})
 	body := bytes.Replace(message(install.StepHello), []byte("["), []byte("["+strings.Repeat(`"52:54:00:00:09:09",`, 49)), 1)
 	for b.Loop() {
-		if !s.post("a", body).Install {
+		if !s.post("a", body).Examine {
 			b.Fatal("the message was refused")
 		}
 	}

@@ -131,11 +131,10 @@ func newPlay(t *testing.T, s *site, dir string, seed uint64) *play {
 
 // drawRack installs a healthy cluster, beside two machines of a stranger, of which the first is on.
 func (p *play) drawRack(size int) {
-	p.earlierNodes = p.oneIn(3)
-	p.earlierInstaller = p.earlierNodes && p.oneIn(2)
+	p.recordsLackDisks = p.oneIn(3)
 	signed, secureBoot, listing, bootstrap := !p.oneIn(3), p.oneIn(2), p.IntN(6), p.IntN(4)
-	p.note("%d machines; earlier nodes %t, earlier installer %t, signed %t, Secure Boot %t, listing %d, bootstrap %d",
-		size, p.earlierNodes, p.earlierInstaller, signed, secureBoot, listing, bootstrap)
+	p.note("%d machines; records without disks %t, signed %t, Secure Boot %t, listing %d, bootstrap %d",
+		size, p.recordsLackDisks, signed, secureBoot, listing, bootstrap)
 	p.machines = cloneMachines(p.site.Inventory.Machines[:size])
 	var ids []string
 	for i := range size + 2 {
@@ -168,7 +167,7 @@ func (p *play) drawRack(size int) {
 		p.names[h.disk.nodeID] = m.Name
 		r := map[string]any{"stage": "installed", "since": p.began.Add(-time.Hour), "mac": h.mac, "uuid": h.uuid,
 			"installer": "key", "node_id": h.disk.nodeID}
-		if !p.earlierNodes {
+		if !p.recordsLackDisks {
 			r["disk"] = h.disk.id
 		}
 		content, _ := json.Marshal(r)
@@ -277,7 +276,6 @@ var mistakes = map[string]func(*play){
 		p.switchOff(b)
 		a.disk, b.disk = b.disk, a.disk
 		p.movedDisks = true
-		p.earlierInstaller = false // It cannot tell whose disk it has found, which is a limit in docs/standalone/metal.md#install-a-rack.
 		for _, h := range []*host{a, b} {
 			if h.disk.nodeID != "" && p.oneIn(2) {
 				h.cut, h.runs = func() {}, "node"
@@ -367,7 +365,7 @@ func (p *play) someDelay() time.Duration {
 func (p *play) allowBlindCuts() {
 	unreachable := p.desk.failure == os.ErrDeadlineExceeded
 	answers := func(h *host) bool { return h.runs == "node" && !h.cutOff && !unreachable }
-	hidden := p.earlierNodes || unreachable || slices.ContainsFunc(p.hosts, func(h *host) bool { return h.cutOff })
+	hidden := p.recordsLackDisks || unreachable || slices.ContainsFunc(p.hosts, func(h *host) bool { return h.cutOff })
 	wrongHardware := strings.Contains(p.mistake, "hardware")
 	noWitness := !slices.ContainsFunc(p.hosts, answers) && (p.desk.cluster != "right" || !p.hasQuorum())
 	switch {

@@ -56,11 +56,11 @@ type world struct {
 	names    map[string]string // of the members' machines, by node id
 	server   *server           // that has the installers' port
 
-	holdersAway                    bool // new nodes stay sealed, and do not join
-	ignoresHTTPBoot                bool // all firmware does
-	earlierNodes, earlierInstaller bool
-	targets                        []string // the machines that an operator means to erase
-	abandoned                      bool     // an operator has waived the quorum
+	holdersAway      bool // new nodes stay sealed, and do not join
+	ignoresHTTPBoot  bool // all firmware does
+	recordsLackDisks bool
+	targets          []string // the machines that an operator means to erase
+	abandoned        bool     // an operator has waived the quorum
 	// blindCuts is how many nodes may be restarted by mistake, because nothing can reveal their hardware. blindQuorum
 	// says that not even the cluster's state can warn of that.
 	blindCuts   int
@@ -244,8 +244,7 @@ func (w *world) install(ctx context.Context, h *host) (restarts bool) {
 		return false
 	}
 	m := install.Message{Identity: install.Identity{MACs: []string{h.mac}, UUID: h.uuid, Serials: []string{"serial-" + h.label}},
-		RootHash: rootHash,
-		Examines: !w.earlierInstaller}
+		RootHash: rootHash}
 	tell := func(step install.Step, text string) (reply install.Reply, err error) {
 		var s *server
 		if w.live(ctx, func() { s = w.server }); s == nil {
@@ -275,22 +274,18 @@ func (w *world) install(ctx context.Context, h *host) (restarts bool) {
 		return false
 	}
 	report := func(d platter) {
-		if m.Examines {
-			m.Finding = &install.Finding{Selector: selector, Node: d.nodeID != "", ID: d.id, Config: d.config}
-		}
+		m.Finding = &install.Finding{Selector: selector, Node: d.nodeID != "", ID: d.id, Config: d.config}
 	}
 	if report(d); order.Examine {
 		if order, ok = insist(install.StepExamined); !ok {
 			return false
 		}
 	}
-	switch looksEmpty := d.nodeID == "" && !d.unfinished; {
+	switch {
 	case order.Erase:
-		if m.Examines || !looksEmpty {
-			w.live(ctx, func() { w.overwrite(h) })
-			if wait.Sleep(ctx, time.Minute) != nil || !w.live(ctx, func() { *h.disk = platter{} }) {
-				return false
-			}
+		w.live(ctx, func() { w.overwrite(h) })
+		if wait.Sleep(ctx, time.Minute) != nil || !w.live(ctx, func() { *h.disk = platter{} }) {
+			return false
 		}
 		if _, ok := insist(install.StepErased); !ok {
 			return false
@@ -403,9 +398,7 @@ func (d *desk) ask(ctx context.Context, address string) (n operator.NodeStatus, 
 	}
 	n = operator.NodeStatus{Node: operator.Node{NodeID: h.disk.nodeID}, Cluster: "test", GateOpen: true,
 		ConfigDigest: node.Digest(h.disk.config), Verdict: &operator.Verification{Verdict: "pass", Stage: "member"}}
-	if !d.earlierNodes {
-		n.MACs = []string{h.mac}
-	}
+	n.MACs = []string{h.mac}
 	switch {
 	case !h.disk.joined:
 		n.Server.State = operator.ServerUninitialized

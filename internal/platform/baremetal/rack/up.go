@@ -163,8 +163,8 @@ func (s *server) examine(ctx context.Context, w *installWindow) error {
 	return s.boot(ctx, w)
 }
 
-// unvouched reports whether no node lists the members, or names its hardware. All silent machines may then be members.
-func (m *machine) unvouched() bool { return len(m.members) == 0 || m.possibleEarlierNode() != nil }
+// unvouched reports whether no node lists the members. All silent machines may then be members.
+func (m *machine) unvouched() bool { return len(m.members) == 0 }
 
 // beginAlone lets unvouched machines restart one at a time, and only as long as their disks are empty.
 func (s *server) beginAlone(ctx context.Context, w *installWindow) error {
