@@ -15,6 +15,7 @@ description: |-
   configuration files. The package contains its systemd units; none is enabled.
 license: MPL-2.0
 rpm: {buildhost: strongroom}
+scripts: {preinstall: preinstall}
 contents:
   - {src: root/usr/bin/hostcheck, dst: /usr/bin/hostcheck}
   - {src: root/usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}

@@ -13,11 +13,13 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
@@ -32,7 +34,7 @@ import (
 	"github.com/strongroom/strongroom/systemd"
 )
 
-// firstNodeConfig uses only what the first release had.
+// oldNodeConfig uses only what the oldest managed release has.
 const firstNodeConfig = `
 cluster { name = "prod-eu1" }
 api_addr     = "https://NAME:8200"
@@ -107,6 +109,38 @@ func TestOldBootPassesWithTodaysConfiguration(t *testing.T) {
 				return value, err
 			}), control.StageBoot, control.StageRun)
 		})
+	}
+}
+
+func TestPackageAndProgramRefuseOnlyHostsThatAreTooOld(t *testing.T) {
+	refusals := func(content []byte) (ofPackage string, ofProgram error) {
+		b, _, err := baseline.DecodeBytes(content)
+		must.NoError(t, err)
+		root := t.TempDir()
+		must.NoError(t, os.MkdirAll(filepath.Dir(root+baseline.Path), 0o755))
+		must.NoError(t, os.WriteFile(root+baseline.Path, content, 0o644))
+		script := exec.Command("../../packaging/preinstall", "upgrade")
+		script.Env = append(os.Environ(), "DPKG_ROOT="+root)
+		out, err := script.CombinedOutput()
+		if (err != nil) != (len(out) > 0) {
+			t.Errorf("the script ends with %v after %q", err, out)
+		}
+		return string(out), b.CheckRelease()
+	}
+	for _, release := range surface.Releases(t) {
+		for name, files := range release.Overlays {
+			at := slices.IndexFunc(files, func(f overlay.Fragment) bool { return f.Path == baseline.Path })
+			if said, err := refusals(files[at].Content); err != nil || said != "" {
+				t.Errorf("%s of %s: got %v and %q", name, release.Commit, err, said)
+			}
+		}
+	}
+	said, err := refusals(surface.Data(t, "baseline.json")) // of the first release
+	if !errors.Is(err, feature.ErrTooOld) {
+		t.Fatalf("got %v", err)
+	}
+	if refusal := operator.ErrorOf(err); said != refusal.Message+"\nhint: "+refusal.Hint+"\n" {
+		t.Errorf("the package says %q, and the program %q", said, refusal)
 	}
 }
 
