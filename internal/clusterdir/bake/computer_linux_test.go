@@ -34,7 +34,7 @@ eval "$DURING_BAKE"
 mkdir -p out/image
 printf disk >out/image/disk.raw
 echo "$4" >out/image/sbom.cdx.json
-printf '{"schema": "strongroom.image/v1", "version": "%s", "root_hash": "%.64s", "files": [{"name": "disk.raw", "size": 4}]}' \
+printf '{"schema": "strongroom.image/v1", "feature_level": 6, "version": "%s", "root_hash": "%.64s", "files": [{"name": "disk.raw", "size": 4}]}' \
 	"${4#*=}" "$(echo "$4 $HOST_TOOLS" | sha256sum)" >out/image/manifest.json
 eval "$AFTER_BAKE"
 `

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
@@ -137,11 +138,12 @@ func manifestAt(path string) clusterdir.Image {
 	return clusterdir.Image{Version: baked.Version, RootHash: baked.Root}
 }
 
-// isHere reports whether [clusterdir.ImageDir] contains an image, with all its disks.
+// isHere reports whether [clusterdir.ImageDir] contains an image, with all its disks. One that is too old to install
+// does not count, so that up bakes again.
 func isHere(dir clusterdir.Directory, i clusterdir.Image) bool {
 	var manifest image.Result
 	content, err := text.ReadFile(dir.Path(clusterdir.ImageDir + "/" + image.ManifestName))
-	if err != nil || json.Unmarshal(content, &manifest) != nil {
+	if err != nil || json.Unmarshal(content, &manifest) != nil || !manifest.FeatureLevel.Has(feature.Oldest) {
 		return false
 	}
 	for _, f := range manifest.Files {
