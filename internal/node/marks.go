@@ -33,7 +33,7 @@ const (
 )
 
 const (
-	// KeptNotice is the notice for [KeptConfigPath]. A client recognises it, also from nodes of earlier releases.
+	// KeptNotice is the notice for [KeptConfigPath]. A client recognises it.
 	KeptNotice = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
 	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too, so
 	// its text must not change.
@@ -41,8 +41,8 @@ const (
 		"send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
 	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
 	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
-	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
-	KeptRemedy = "send the file again with imagebuild node reload --node-config, from release 0.4.0 or later, " +
+	// KeptRemedy ends the doubt about a kept node.hcl.
+	KeptRemedy = "send the file again with imagebuild node reload --node-config, " +
 		"or discard it with imagebuild node reload --from-source"
 )
 

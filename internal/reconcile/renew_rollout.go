@@ -43,7 +43,7 @@ func (u *up) upgrade(ctx context.Context) error {
 	})
 }
 
-// hidesReports reports whether an agent of an earlier release accepts only the credentials of the telemetry block.
+// hidesReports reports whether an agent of 0.5.0 accepts only the credentials of the telemetry block.
 func (u *up) hidesReports(v clusterdir.View) bool {
 	isEarlier := func(n clusterdir.Node) bool {
 		return n.Answers() && !n.Status.Image.FeatureLevel.Has(feature.SafeDefaults)

@@ -78,7 +78,7 @@ variable "encryption_at_host" {
 }
 
 variable "select_identity" {
-  description = "Whether node.hcl names the nodes' identity, so that a machine may have others. Images of releases before 0.3.0 refuse it."
+  description = "Whether node.hcl names the nodes' identity, so that a machine may have others."
   type        = bool
   default     = true
   nullable    = false

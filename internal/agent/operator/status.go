@@ -67,12 +67,12 @@ type NodeStatus struct {
 	Audit *AuditStatus `json:"audit,omitempty"`
 	// Blocked are the server's connections that the firewall has refused lately.
 	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
-	// Leases is nil except on the active node, and on nodes of earlier releases.
+	// Leases is nil except on the active node.
 	Leases *leases.Status `json:"leases,omitempty"`
-	// RootTokens are the names of those that the active node has found.
+	// RootTokens are the names of those that the active node has found. Nodes of 0.5.0 report none.
 	RootTokens []string `json:"root_tokens,omitempty"`
 
-	// Warnings are absent on nodes of earlier releases.
+	// Warnings are absent on nodes of 0.5.0.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
@@ -141,7 +141,7 @@ const (
 type ServerStatus struct {
 	State   string `json:"state"`
 	Version string `json:"version,omitempty"`
-	// ClusterID is empty unless the server is unsealed, and on nodes of earlier releases.
+	// ClusterID is empty unless the server is unsealed, and on nodes of 0.5.0.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Role is "leader", "follower" or "non-voter", and empty unless the server is unsealed.
 	Role           string `json:"raft_role,omitempty"`
@@ -167,7 +167,7 @@ func (s ServerStatus) StateInWords() string {
 	return s.State
 }
 
-// IsSealedOnPurpose reports whether the server is held. Of the nodes of earlier releases, only those that unseal themselves know.
+// IsSealedOnPurpose reports whether the server is held. Of the nodes of 0.5.0, only those that unseal themselves know.
 func (s NodeStatus) IsSealedOnPurpose() bool {
 	tpmIsHeld := s.SelfUnseal != nil && s.SelfUnseal.Condition == unsealstate.Held
 	return s.Server.State == ServerSealed && (s.Server.Held || tpmIsHeld)

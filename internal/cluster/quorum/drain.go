@@ -56,7 +56,7 @@ func RequestDrain(client *http.Client, request *http.Request, id string) (DrainS
 	}
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
-		return status, errors.New("its agent is of an earlier release")
+		return status, errors.New("its agent is of release 0.5.0")
 	}
 	if response.StatusCode != http.StatusOK {
 		return status, fmt.Errorf("its agent responds with %s", response.Status)
@@ -121,7 +121,7 @@ func (r *Removal) awaitDrain(ctx context.Context) error {
 		return err
 	}
 	if err := r.tellAgent(ctx, true); err != nil {
-		// Agents of earlier releases do not drain, and a node with a broken agent has to be removable.
+		// Agents of 0.5.0 do not drain, and a node with a broken agent has to be removable.
 		r.warnNotDrained(ctx, err)
 		r.drain = drain{}
 	}

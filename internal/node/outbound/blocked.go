@@ -25,7 +25,7 @@ const refusedFor = resource.RefusedSeconds * time.Second
 const maxBlocked = 32
 
 // Blocked returns the connections of an account that the firewall has refused lately, and that it would still refuse. The
-// latest comes first. A ruleset of an earlier release records none.
+// latest comes first.
 func Blocked(ctx context.Context, root, account string) ([]node.BlockedConnection, error) {
 	owner, err := user.Lookup(account)
 	if err != nil {

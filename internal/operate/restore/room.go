@@ -162,5 +162,5 @@ func parseMetrics(text io.Reader) (nodeID string, free int64, err error) {
 			}
 		}
 	}
-	return "", 0, errors.New("the agent does not report free space, so the node's image may be too old for a large restore")
+	return "", 0, errors.New("the agent does not report free space")
 }

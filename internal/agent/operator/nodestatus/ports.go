@@ -10,7 +10,6 @@ import (
 )
 
 // macs returns the addresses of the network ports, by which "imagebuild rack" knows the hardware that a node runs on.
-// It returns none if it may not look, as under the AppArmor profile of an earlier release.
 func (r Reader) macs() []string {
 	dir := r.path("sys/class/net")
 	ports, _ := os.ReadDir(dir)
