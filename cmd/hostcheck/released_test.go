@@ -35,7 +35,7 @@ import (
 )
 
 // oldNodeConfig uses only what the oldest managed release has.
-const firstNodeConfig = `
+const oldNodeConfig = `
 cluster { name = "prod-eu1" }
 api_addr     = "https://NAME:8200"
 cluster_addr = "https://10.1.2.3:8201"
@@ -214,7 +214,7 @@ func (h *oldHost) configure(t *testing.T, name string) {
 	root := t.TempDir()
 	checktest.WriteTree(t, root, h.withFiles(t, checktest.Tree(t, h.baseline)))
 	h.createDirectories(t, root)
-	credentials := nodetest.WriteCredentials(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), strings.Replace(firstNodeConfig, "NAME", name, 1), name))
+	credentials := nodetest.WriteCredentials(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), strings.Replace(oldNodeConfig, "NAME", name, 1), name))
 	must.NoError(t, os.WriteFile(filepath.Join(credentials, "strongroom.seal.token"), []byte("a token\n"), 0o400))
 	must.NoError(t, os.Rename(credentials, filepath.Join(root, "credentials")))
 	installSelf(t, filepath.Join(root, "usr/bin/hostcheck"))

@@ -27,8 +27,7 @@ func rackOfOne(t *testing.T, b *bmctest.BMC) (text, image, contexts string) {
 		if !b.Machine.On() {
 			return nil, errors.New("the machine is off")
 		}
-		return operator.NodeStatus{Image: operator.Image{FeatureLevel: feature.Current},
-			Node: c.Node, Image: operator.Image{Name: "vault", Version: "1.4.0"}, GateOpen: true,
+		return operator.NodeStatus{Node: c.Node, Image: operator.Image{FeatureLevel: feature.Current, Name: "vault", Version: "1.4.0"}, GateOpen: true,
 			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerActive, Role: "leader"}}, nil
 	}})
