@@ -146,7 +146,7 @@ func verify(ctx context.Context, f verifyFlags, stage control.Stage, format repo
 		return &exit{exitUsage, fmt.Errorf("--waivers %s: this host has a baseline, which contains its waivers", f.waivers)}
 	}
 	if err := b.CheckRelease(); err != nil && f.capture == "" { // A failure would keep a running cluster down after its next boot.
-		fmt.Fprintln(os.Stderr, "warning:", err)
+		fmt.Fprintln(os.Stderr, "warning:", hints.Render(err))
 	}
 	result := check.Run(ctx, b, digest, h, stage, patiently())
 	doc := report.New(result, programVersion)
