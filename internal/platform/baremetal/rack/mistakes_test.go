@@ -365,7 +365,7 @@ func (p *play) someDelay() time.Duration {
 func (p *play) allowBlindCuts() {
 	unreachable := p.desk.failure == os.ErrDeadlineExceeded
 	answers := func(h *host) bool { return h.runs == "node" && !h.cutOff && !unreachable }
-	hidden := p.recordsLackDisks || unreachable || slices.ContainsFunc(p.hosts, func(h *host) bool { return h.cutOff })
+	hidden := unreachable || slices.ContainsFunc(p.hosts, func(h *host) bool { return h.cutOff })
 	wrongHardware := strings.Contains(p.mistake, "hardware")
 	noWitness := !slices.ContainsFunc(p.hosts, answers) && (p.desk.cluster != "right" || !p.hasQuorum())
 	switch {
