@@ -9,8 +9,18 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
+
+func TestOldWaiverOfAnExistingHostStillApplies(t *testing.T) {
+	w := must.Get(baseline.ParseWaivers("waivers.yaml", surface.Data(t, "a84684a9/waivers.yaml")))
+	b := unmanaged.Baseline(must.Get(hardening.Guide()))
+	must.NoError(t, b.Waive(w, func(control.Waiver) bool { return false }))
+	if b.Waiver("ssh-absent") == nil {
+		t.Errorf("the waivers are %+v", b.Waivers)
+	}
+}
 
 func TestOldIDsInWaiversAreTranslated(t *testing.T) {
 	guide, err := hardening.Guide()
