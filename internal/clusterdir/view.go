@@ -126,6 +126,11 @@ func (n Node) RootHash() string {
 // Serves reports whether any node serves.
 func (v View) Serves() bool { return slices.ContainsFunc(v.Nodes, Node.Serves) }
 
+// IsEstablished reports whether the cluster serves, and has finished its bootstrap.
+func (v View) IsEstablished() bool {
+	return v.Serves() && !slices.ContainsFunc(v.Nodes, Node.Bootstraps)
+}
+
 // Select returns the nodes that match.
 func (v View) Select(matches func(Node) bool) []Node {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !matches(n) })

@@ -25,7 +25,7 @@ func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
 		if err := u.checkRoomToUnseal(v); err != nil {
 			return err
 		}
-		if !isEstablished(v) {
+		if !v.IsEstablished() {
 			return u.waitForHolders(v)
 		}
 		if err := u.checkNoneIsLost(v); err != nil {

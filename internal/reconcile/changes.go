@@ -22,7 +22,7 @@ func (p *planner) describeChanges(appliesDirectory bool) string {
 		return ""
 	case earlier == nil && p.established:
 		return "The earlier settings are unknown, so any of these may be new:\n" + p.Settings.String() + p.describeRecipients(nil)
-	case earlier != nil && len(p.otherConfig) > 0 && !p.finishesRestore(p.observedState):
+	case earlier != nil && len(p.due.OtherConfig) > 0 && !p.finishesRestore(p.observedState):
 		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" +
 			p.describeRecipients(nil)
 	}

@@ -14,9 +14,9 @@ import (
 
 // compareDerived keeps a directory that contradicts itself from creating or destroying machines. It returns that as an
 // error if there is no cluster to revive or to keep.
-func (u *up) compareDerived(f *observedState) (err error) {
-	u.differences, err = derived.Compare(u.Run, f.view)
-	if err != nil {
+func (u *up) compareDerived(f *observedState) error {
+	u.differences = f.due.Contradictions
+	if err := f.due.Failed.Contradictions; err != nil {
 		return err
 	}
 	f.machines.Warnings = append(f.machines.Warnings, u.differences.Warnings()...)

@@ -7,22 +7,17 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-type contradictory struct{ threeNodes }
-
-func (contradictory) Facts() derived.Facts {
-	return derived.Facts{Differences: derived.Differences{{Err: errors.New("two lists differ"), Effect: derived.BlocksChanges}}}
-}
-
 func TestContradictionAllowsOnlyARevival(t *testing.T) {
 	u := newUp(t, "alice")
-	u.Provider = contradictory{}
-	if u.compareDerived(&observedState{}) == nil {
+	due := comparison.Result{Contradictions: derived.Differences{{Err: errors.New("two lists differ"), Effect: derived.BlocksChanges}}}
+	if u.compareDerived(&observedState{due: due}) == nil {
 		t.Error("a first start goes on")
 	}
-	f := observedState{view: viewOf(operator.ServerActive, operator.ServerStandby, silent), machines: MachinePlan{
+	f := observedState{due: due, view: viewOf(operator.ServerActive, operator.ServerStandby, silent), machines: MachinePlan{
 		PowerOn: actions(kindPowerOn, named("switch on")...), Replace: actions(kindCreate, named("replace")...), Repairs: true,
 	}}
 	must.NoError(t, u.compareDerived(&f))

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // destroyer is one run of destroy. It plans once, because nothing that it does brings further work to light.
@@ -107,7 +108,7 @@ func (d *destroyer) examine(ctx context.Context, mine version) (err error) {
 
 // observeWithLease looks again after it has read the lease, because the lock notices only the runs since then.
 func (d *destroyer) observeWithLease(ctx context.Context) (err error) {
-	d.view, err = observeWhole(ctx, d.unsealer.observe)
+	d.view, err = comparison.Observe(ctx, d.unsealer.observe)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func (d *destroyer) observeWithLease(ctx context.Context) (err error) {
 	case err != nil || d.lease == nil:
 		return err
 	}
-	d.view, err = observeWhole(ctx, d.unsealer.observe)
+	d.view, err = comparison.Observe(ctx, d.unsealer.observe)
 	return err
 }
 

@@ -113,7 +113,7 @@ func (s *team) git(lines ...string) {
 func (s *team) requirePlan(u *up, want string) {
 	s.Helper()
 	f := s.observe(u)
-	f.otherConfig = s.view.Nodes
+	f.due.OtherConfig = s.view.Nodes
 	text := u.plan(f).shown().Text
 	clusterVouches := u.lease != nil
 	if !strings.Contains(text, want) || strings.Contains(text, "readers/carol.pub") == clusterVouches {

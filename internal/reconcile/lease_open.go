@@ -7,11 +7,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // openLease logs in to a cluster that serves, and checks that it is the directory's.
 func (u *up) openLease(ctx context.Context, v clusterdir.View) error {
-	if u.lease != nil || !isEstablished(v) || !u.IsAdmin() || u.Options.Restore != "" {
+	if u.lease != nil || !v.IsEstablished() || !u.IsAdmin() || u.Options.Restore != "" {
 		return nil
 	}
 	login, err := u.Access.Login(ctx, v, clusterdir.RolloutLogin)
@@ -55,7 +56,7 @@ func (u *up) compareAfterLease(ctx context.Context, f observedState, observe fun
 			return compared, err
 		}
 	}
-	f.view, err = observeWhole(ctx, observe)
+	f.view, err = comparison.Observe(ctx, observe)
 	if err != nil {
 		return f, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -58,7 +59,7 @@ func findsNoDifference(_ context.Context, f observedState) (observedState, error
 func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
 	defer server.Close()
-	otherSeal := observedState{signatures: []string{"Sign"}, record: clusterdir.Record{Seal: "other"}}
+	otherSeal := observedState{due: comparison.Result{Signatures: []string{"Sign"}}, record: clusterdir.Record{Seal: "other"}}
 	for name, c := range map[string]struct {
 		thirdNode          string
 		dryRun, update     bool

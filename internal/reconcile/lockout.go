@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // This file replaces keys of the directory, and has the cluster stop trusting the earlier ones.
@@ -24,17 +25,11 @@ type keyChange struct {
 	replacesKeys bool
 	// onlyRestates means that those steps repeat the keys in the platform's file, and replace none.
 	onlyRestates bool
-	untrusted    lockout.Work
-}
-
-// keyRestater is a provider whose files may repeat what follows from the keys.
-type keyRestater interface {
-	RestateKeys() ([]clusterdir.Step, error)
 }
 
 // observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
 func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
-	v, err := observeWhole(ctx, u.diagnose)
+	v, err := comparison.Observe(ctx, u.diagnose)
 	if err != nil {
 		return v, err
 	}
@@ -75,21 +70,18 @@ func (u *up) isShutOut(v clusterdir.View) bool {
 }
 
 // compareKeys completes a state that has the steps for its people.
-func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
+func (u *up) compareKeys(f *observedState) (err error) {
 	f.replacesKeys = keys.NeedsGeneration(u.Run)
 	if f.replacesKeys && f.losesShares == nil {
 		return nil
 	}
-	serves := isEstablished(f.view) && len(f.restore) == 0
-	if serves {
-		f.untrusted, err = lockout.Compare(ctx, u.Run, f.view)
-		if err != nil {
-			return err
-		}
+	if err := f.due.Failed.Untrusted; err != nil {
+		return err
 	}
+	serves := f.view.IsEstablished() && len(f.restore) == 0
 	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes) && !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.IsLocked)
 	mayChange := f.losesShares == nil && f.view.Tear().CheckStop() == nil
-	isSettled := serves && mayChange && allAnswer && len(f.untrusted.Sentences()) == 0
+	isSettled := serves && mayChange && allAnswer && len(f.due.Untrusted.Sentences()) == 0
 	var steps []clusterdir.Step
 	switch {
 	case u.Options.ReplaceKey != "":
@@ -99,9 +91,9 @@ func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
 	case derived.NeedsWiderRoot(u.Run, f.record, f.view):
 		steps = append(steps, keys.ConstrainRootAgain(u.Dir, f.view))
 	}
-	restater, repeatsKeys := u.Provider.(keyRestater)
-	if repeatsKeys && mayChange && err == nil && len(steps) == 0 {
-		steps, err = restater.RestateKeys()
+	if mayChange && err == nil && len(steps) == 0 {
+		steps = f.due.Restated
+		err = f.due.Failed.Restated
 		f.onlyRestates = true
 	}
 	f.keys = append(f.keys, steps...)
@@ -131,7 +123,7 @@ func (p *planner) lockOut() []Action {
 	if !p.established || len(p.restore) > 0 || p.stale != nil || p.lockOutFailure != nil {
 		return nil
 	}
-	work := p.untrusted
+	work := p.due.Untrusted
 	sendsCAs := p.machines.Group == nil // A cloud's nodes get them with their image.
 	if !sendsCAs {
 		work.OtherCAs = nil
@@ -182,37 +174,12 @@ func (u *up) lockOutOfServer(ctx context.Context) error {
 // awaitsLockOut reports whether a node's agent may be unable to log in until the next round has signed for it, or has
 // looked at the roles for the first time.
 func (u *up) awaitsLockOut(v clusterdir.View, n clusterdir.Node) bool {
-	if !n.Serves() || !isEstablished(v) || keys.Generation(u.Dir) == "" {
+	if !n.Serves() || !v.IsEstablished() || keys.Generation(u.Dir) == "" {
 		return false
 	}
 	return u.lease == nil || lockout.IsUnsigned(u.Dir, n)
 }
 
-// agentPolicySteps only warns of a failure, because the run may be what repairs the admins' login.
-func (u *up) agentPolicySteps(ctx context.Context, v clusterdir.View) []clusterdir.Step {
-	if u.lease == nil || !isEstablished(v) {
-		return nil
-	}
-	steps, err := lockout.UpdateAgentPolicy(ctx, u.Run, v)
-	if err != nil {
-		u.SayOnce("warning: cannot tell whether the agents' policy is current: " + hints.Render(err))
-	}
-	return steps
-}
+func (p *planner) updateAgentPolicy() []Action { return actions(kindRenew, p.due.AgentPolicy...) }
 
-func (p *planner) updateAgentPolicy() []Action { return actions(kindRenew, p.agentPolicy...) }
-
-// provisionerSteps only warns of a failure too. It asks the server even if the directory has never had a provisioner, because
-// a revert takes the record of one away.
-func (u *up) provisionerSteps(ctx context.Context, v clusterdir.View) []clusterdir.Step {
-	if u.lease == nil || !isEstablished(v) {
-		return nil
-	}
-	steps, err := lockout.UpdateProvisioners(ctx, u.Run, v)
-	if err != nil {
-		u.SayOnce("warning: cannot tell which provisioners can log in: " + hints.Render(err))
-	}
-	return steps
-}
-
-func (p *planner) updateProvisioners() []Action { return actions(kindAccess, p.provisioners...) }
+func (p *planner) updateProvisioners() []Action { return actions(kindAccess, p.due.Provisioners...) }

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
-	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
@@ -20,6 +20,7 @@ import (
 type observedState struct {
 	version
 	keyChange
+	due     comparison.Result
 	view    clusterdir.View
 	record  clusterdir.Record
 	adopted bool
@@ -32,22 +33,12 @@ type observedState struct {
 	image                  bake.Work
 	machines               MachinePlan
 	keys, backups, restore []clusterdir.Step
-	agentPolicy            []clusterdir.Step
-	provisioners           []clusterdir.Step
 	keeping                []clusterdir.Step // of the image
-	// otherConfig are the nodes whose node.hcl differs from the directory's.
-	otherConfig []clusterdir.Node
-	signatures  []string // that the root CA has to make
-}
-
-// isEstablished reports whether a cluster serves, and has finished its bootstrap.
-func isEstablished(v clusterdir.View) bool {
-	return v.Serves() && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
 }
 
 // isFirstStart reports whether the cluster has yet to finish its bootstrap.
 func (f observedState) isFirstStart() bool {
-	return f.record.ClusterID == "" && !isEstablished(f.view) && len(f.restore) == 0
+	return f.record.ClusterID == "" && !f.view.IsEstablished() && len(f.restore) == 0
 }
 
 // waitsWithData reports whether a node has a cluster's data, and does not serve it.
@@ -102,19 +93,23 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 		return f, err
 	}
 	f.stale = u.checkFresh(ctx, f.record, f.version)
-	f.keys, err = keys.Plan(u.Run)
-	if err != nil {
+	f.due = comparison.Of(ctx, u.Run, f.view)
+	f.keys = f.due.Keys
+	if err := f.due.Failed.Keys; err != nil {
 		return f, err
 	}
 	if err := u.compareShares(ctx, &f); err != nil {
 		return f, err
 	}
-	if err := u.compareKeys(ctx, &f); err != nil {
+	if err := u.compareKeys(&f); err != nil {
 		return f, err
 	}
 	f.image, err = bake.Plan(ctx, u.Run, f.view)
 	if err != nil {
 		return f, errors.Join(f.stale, err)
+	}
+	if f.image.Changed { // An update outdates nodes that run what the directory describes.
+		f.due.OtherImage = comparison.WithOtherImage(u.Run, f.view, u.Image)
 	}
 	f.machines, err = PlanMachines(ctx, u.Run, f.view, LiveCluster{u.Run})
 	if err != nil {
@@ -126,36 +121,22 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	if err := u.checkDecryptionKeys(&f); err != nil {
 		return f, err
 	}
-	f.signatures, err = u.dueSignatures(ctx, f.view)
-	if err != nil || f.isDown() || len(f.restore) > 0 {
+	if err := f.due.Failed.Signatures; err != nil || f.isDown() || len(f.restore) > 0 {
+		f.due.OtherConfig = nil
 		return f, err
 	}
-	f.agentPolicy = u.agentPolicySteps(ctx, f.view)
-	f.provisioners = u.provisionerSteps(ctx, f.view)
+	for _, doubt := range f.due.Doubts {
+		u.SayOnce("warning: " + hints.Render(doubt))
+	}
 	f.keeping, err = u.keepingSteps(ctx, f)
 	if err != nil {
 		return f, err
 	}
-	f.otherConfig, err = u.withOtherConfig(ctx, f.view)
-	if err != nil || u.isMoving(f) {
+	if err := f.due.Failed.Config; err != nil || u.isMoving(f) {
 		return f, err
 	}
 	f.backups, err = backups.Plan(ctx, u.Run, f.view)
 	return f, err
-}
-
-// observeWhole looks once more if a cluster that serves has left parts of its answers out, as a node does when it is busy
-// for a few seconds. Otherwise a dry run would report steps for a cluster that needs none.
-func observeWhole(ctx context.Context, observe func(context.Context) (clusterdir.View, error)) (clusterdir.View, error) {
-	v, err := observe(ctx)
-	if err != nil || !v.Serves() {
-		return v, err
-	}
-	hasGaps := func(n clusterdir.Node) bool { return n.Answers() && len(n.Status.Problems) > 0 }
-	if v.Members() == nil || slices.ContainsFunc(v.Nodes, hasGaps) {
-		return observe(ctx)
-	}
-	return v, nil
 }
 
 func (u *up) checkNames(v clusterdir.View) error { return checkNames(u.Run, v) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -25,7 +26,7 @@ func TestClusterIsAskedOnceMoreOnlyIfItsAnswersHaveGaps(t *testing.T) {
 		"a server that is late": {withLateServer, 2},
 	} {
 		looks := 0
-		must.Get(observeWhole(t.Context(), func(context.Context) (clusterdir.View, error) {
+		must.Get(comparison.Observe(t.Context(), func(context.Context) (clusterdir.View, error) {
 			looks++
 			return tt.view, nil
 		}))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // mode says how much a plan may do. [up.plan] chooses it.
@@ -73,11 +74,11 @@ func (p *planner) prepare() []Action { return p.machines.Prepare }
 
 func (p *planner) sign() []Action {
 	switch {
-	case len(p.signatures) == 0:
+	case len(p.due.Signatures) == 0:
 	case p.mode == reviving && p.stale == nil:
-		return actions(kindRenew, p.signStep(p.signatures))
+		return actions(kindRenew, p.signStep(p.due.Signatures))
 	case p.mode == changing && p.established:
-		return actions(kindSign, p.signStep(p.signatures))
+		return actions(kindSign, p.signStep(p.due.Signatures))
 	}
 	return nil
 }
@@ -108,7 +109,9 @@ func (p *planner) update() []Action {
 
 // addMachines joins a repair only for a node that lacks its first certificate, because the wait for it would not end.
 func (p *planner) addMachines() []Action {
-	isUnsigned := func(n clusterdir.Node) bool { return n.Answers() && n.Status.Certificate == nil && p.stays(p.view, n) }
+	isUnsigned := func(n clusterdir.Node) bool {
+		return n.Answers() && n.Status.Certificate == nil && comparison.Stays(p.Run, p.view, n)
+	}
 	joinsRepair := p.replaces() && slices.ContainsFunc(p.view.Nodes, isUnsigned)
 	if p.mode == reviving && !joinsRepair {
 		return nil

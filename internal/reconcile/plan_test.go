@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -27,7 +28,7 @@ var events = map[string]func(*up, *observedState){
 		f.backups = named("Rehearse")
 	},
 	"image": func(u *up, f *observedState) {
-		u.Image.RootHash = ""
+		f.due.OtherImage = comparison.WithOtherImage(u.Run, f.view, clusterdir.Image{})
 		f.image.Changed = true
 	},
 	"adopted": func(u *up, f *observedState) {
@@ -63,7 +64,7 @@ var events = map[string]func(*up, *observedState){
 	"replace-b":  func(u *up, _ *observedState) { u.Options.Replace = []string{"b"} },
 	"dead":       func(_ *up, f *observedState) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *observedState) { f.record = clusterdir.Record{} },
-	"config":     func(_ *up, f *observedState) { f.otherConfig = f.view.Nodes },
+	"config":     func(_ *up, f *observedState) { f.due.OtherConfig = f.view.Nodes },
 	"grow": func(_ *up, f *observedState) {
 		f.machines.Add = actions(kindCreate, clusterdir.Step{Title: "Install", NeedsImage: true})
 	},

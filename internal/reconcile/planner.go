@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // planner turns what was observed into a plan. It asks nobody.
@@ -21,7 +22,7 @@ type planner struct {
 // plan chooses the mode, and goes through the [phases].
 func (u *up) plan(f observedState) *plan {
 	f.stale = errors.Join(f.stale, u.checkSeal(f.record), f.view.CheckOwnClock())
-	p := &planner{up: u, observedState: f, established: isEstablished(f.view)}
+	p := &planner{up: u, observedState: f, established: f.view.IsEstablished()}
 	p.rollouts, p.reloads = u.renewals(f)
 	blocked := errors.Join(f.losesShares, f.machines.Blocked, p.checkNodes())
 	torn := f.view.Tear().CheckStop()
@@ -72,14 +73,14 @@ func (p *planner) checkNodes() error {
 	wouldBlockReplacement := len(p.Options.Replace) > 0 && !p.machines.Repairs
 	for _, n := range p.view.Select(clusterdir.Node.Answers) {
 		switch {
-		case wouldBlockReplacement, !p.stays(p.view, n):
+		case wouldBlockReplacement, !comparison.Stays(p.Run, p.view, n):
 		case p.view.IsLeftOut(n):
 			problems = append(problems, p.view.LeftOut(p.Dir, n.Name))
 		case p.view.IsFalselyRemoved(n):
 			problems = append(problems, clusterdir.FalseRemovalError(p.Dir, n))
 		}
 	}
-	blocks := func(n clusterdir.Node) bool { return !wouldBlockReplacement && p.stays(p.view, n) }
+	blocks := func(n clusterdir.Node) bool { return !wouldBlockReplacement && comparison.Stays(p.Run, p.view, n) }
 	problems = append(problems, p.view.CheckForeign(p.Dir, blocks))
 	abandonsData := len(p.Options.Replace) > 0 || len(p.restore) > 0
 	if !abandonsData {

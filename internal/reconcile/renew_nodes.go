@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // This file upgrades and reloads nodes with package nodeops, which changes one at a time.
@@ -31,7 +32,7 @@ func (u *up) upgradeNodes(ctx context.Context, request nodeops.Upgrade) error {
 		if err != nil {
 			return err
 		}
-		outdated = u.withOtherImage(v)
+		outdated = comparison.WithOtherImage(u.Run, v, u.Image)
 		if len(outdated) == 0 {
 			return nil
 		}
@@ -90,7 +91,7 @@ func (u *up) reloadOutdated(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	outdated, err := u.withOtherConfig(ctx, v)
+	outdated, err := comparison.WithOtherConfig(ctx, u.Run, v)
 	if err != nil || len(outdated) == 0 {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -34,7 +35,7 @@ func TestNodeConfigThatIsOnTrialDoesNotCountAsApplied(t *testing.T) {
 		n.Status.ConfigDigest = node.Digest(content)
 	}
 	v.Nodes[0].Status.Notices = []string{node.ReloadNotice}
-	if got := clusterdir.List(must.Get(u.withOtherConfig(t.Context(), v))); got != "a" {
+	if got := clusterdir.List(must.Get(comparison.WithOtherConfig(t.Context(), u.Run, v))); got != "a" {
 		t.Errorf("the outdated nodes are %q", got)
 	}
 }

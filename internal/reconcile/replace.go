@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // replaces reports whether the plan contains the machines' replacements.
@@ -50,7 +51,7 @@ func (p *planner) replacement() []Action {
 // absentees returns the nodes that stay, and do not keep the data now. A member that only fails its verification keeps it,
 // and may be the next one to be replaced.
 func (u *up) absentees(v clusterdir.View) []clusterdir.Node {
-	return v.Select(func(n clusterdir.Node) bool { return u.stays(v, n) && !isFullMember(v, n) })
+	return v.Select(func(n clusterdir.Node) bool { return comparison.Stays(u.Run, v, n) && !isFullMember(v, n) })
 }
 
 // awaitOthersStep precedes the replacement of a working member. It does not wait for a broken machine, for which the

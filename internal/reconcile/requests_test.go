@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -80,10 +81,9 @@ func (u *up) serveView(t *testing.T, v clusterdir.View) []atomic.Int32 {
 func TestViewAndCheckOfTheCATakeOneStatusRequestPerNode(t *testing.T) {
 	u := newUp(t, "alice")
 	requests := u.serveNodes(t, "active", "standby", "standby")
-	v := must.Get(observeWhole(t.Context(), u.unsealer.observe))
-	_, plan, err := u.planSignatures(t.Context(), v)
-	must.NoError(t, err)
-	requireError(t, plan.Failures[0], "log in to") // No server listens.
+	v := must.Get(comparison.Observe(t.Context(), u.unsealer.observe))
+	due := must.Get(comparison.PlanSignatures(t.Context(), u.Run, v))
+	requireError(t, due.Plan.Failures[0], "log in to") // No server listens.
 	for i := range requests {
 		if got := requests[i].Load(); got != 1 {
 			t.Errorf("node %d has got %d status requests", i, got)

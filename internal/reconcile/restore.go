@@ -33,7 +33,7 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 // finishesRestore reports whether one node still has the node.hcl with which it was started for a restore.
 func (u *up) finishesRestore(f observedState) bool {
 	followsRestore := u.restores || f.record.Restore != (clusterdir.Restore{})
-	return followsRestore && len(f.otherConfig) == 1
+	return followsRestore && len(f.due.OtherConfig) == 1
 }
 
 // checkNotRestoring removes the progress that is left if another copy of the directory has finished the restore.

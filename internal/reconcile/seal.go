@@ -6,14 +6,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // A node reports only the digest of its node.hcl, so the record remembers which seal that file had.
 
 // recordSeal records the directory's seal if the cluster serves with the directory's node.hcl.
 func (u *up) recordSeal(f *observedState) error {
-	wasCompared := func(n clusterdir.Node) bool { return n.Serves() && u.stays(f.view, n) }
-	mayDiffer := len(f.otherConfig)+len(f.restore) > 0 || f.machines.startsMachines() || f.machines.configMayChange() || f.machines.Blocked != nil
+	wasCompared := func(n clusterdir.Node) bool { return n.Serves() && comparison.Stays(u.Run, f.view, n) }
+	mayDiffer := len(f.due.OtherConfig)+len(f.restore) > 0 || f.machines.startsMachines() || f.machines.configMayChange() || f.machines.Blocked != nil
 	if mayDiffer || !slices.ContainsFunc(f.view.Nodes, wasCompared) {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -15,7 +16,7 @@ func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
 	u.Provider = threeNodes{seal: "transit"}
 	v := viewOf("active", "standby", "standby")
 	for _, f := range []observedState{
-		{view: v, otherConfig: v.Nodes[:1]},
+		{view: v, due: comparison.Result{OtherConfig: v.Nodes[:1]}},
 		{view: v, machines: MachinePlan{Add: actions(kindCreate, named("Install")...)}},
 		{view: v, machines: MachinePlan{Group: &platform.Group{ConfigMayChange: true}}},
 		{view: viewOf(silent, silent, silent)},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -35,7 +34,7 @@ func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterd
 
 func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server findServer) ([]clusterdir.Step, error) {
 	due := overdue{backup: true, copy: true, rehearsal: canRehearse}
-	if v.Serves() && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps) {
+	if v.IsEstablished() {
 		var err error
 		due, err = overdueWork(ctx, r, v)
 		if err != nil {

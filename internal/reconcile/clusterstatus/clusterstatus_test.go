@@ -231,6 +231,13 @@ var situations = []struct {
 		c.Nodes[1].Status.Notices = []string{node.KeptNotice}
 		c.Nodes[1].Status.ConfigDigest = "other"
 	}, Serving, 1, []string{"in effect on b"}},
+	{"unfinished reload", func(c *cluster) { c.Nodes[1].Status.Notices = []string{node.ReloadNotice} }, Serving, 1,
+		[]string{"Directory A reload has not finished on b.", "should apply the directory"}},
+	{"old image on a kept machine", func(c *cluster) {
+		c.Location.Dismissed = c.Location.Nodes[2:]
+		c.Nodes[2].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
+		c.Nodes[2].Status.ConfigDigest = "old"
+	}, Serving, 1, []string{"has given up c", "matches the nodes"}},
 	{"before a move", func(c *cluster) {
 		c.site.adopted = true
 		c.silence(0, 1, 2)

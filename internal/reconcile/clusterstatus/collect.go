@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/image/scan"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 // collector fills in a report.
@@ -17,12 +18,13 @@ type collector struct {
 	*Report
 	run  *clusterdir.Run
 	view clusterdir.View
+	due  comparison.Result
 }
 
 // Collect changes nothing, except that the nodes record a key holder's proof. A part that it cannot determine becomes a
 // task, so that the other parts are still shown.
 func Collect(ctx context.Context, r *clusterdir.Run, feeds scan.Options) (*Report, error) {
-	v, err := r.Observe(ctx)
+	v, err := comparison.Observe(ctx, r.Observe)
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +48,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 		c.adviseAfterTeardown()
 		return c.Report
 	}
+	c.due = comparison.Of(ctx, r, v)
 	c.checkGroup(ctx)
 	c.checkNodes(ctx)
 	c.checkBlocked()
@@ -57,9 +60,9 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkRecovery(ctx, proofs)
 	c.checkAudit(ctx)
 	c.offerRestore()
-	c.compare(ctx)
-	c.checkEarlierKeys(ctx)
-	c.checkProvisioners(ctx)
+	c.reportDifferences(ctx)
+	c.reportEarlierKeys()
+	c.reportProvisioners()
 	c.scan(ctx, feeds)
 	c.requireTaskForGaps()
 	return c.Report

@@ -7,21 +7,28 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/bake"
-	"github.com/strongroom/strongroom/internal/clusterdir/keys"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
-// compare leaves the state of what surrounds the machines to up, because that takes the platform's credentials.
-func (c *collector) compare(ctx context.Context) {
-	steps, wrongKeys := keys.Plan(c.run)
-	for _, step := range steps {
+// This file makes sentences of the comparison from which up makes its plan. Package comparison decides what is due.
+
+func (c *collector) reportDifferences(ctx context.Context) {
+	c.Tasks = append(c.Tasks, c.due.Contradictions.Tasks(c.run.Dir)...)
+	for _, step := range slices.Concat(c.due.Keys, c.due.Restated, c.due.AgentPolicy) {
 		c.differs("%s", step.Title)
 	}
-	err := errors.Join(wrongKeys, c.compareDerived(), c.compareImage(), c.compareConfig(ctx), c.compareApplied(ctx))
-	c.compareMembers()
-	c.compareCross()
-	c.Directory.Complete = err == nil && len(c.view.Nodes) > 0 && !slices.ContainsFunc(c.view.Nodes, isUnreachable)
+	c.reportImage()
+	c.reportConfig()
+	ofPlatform := c.reportUnapplied(ctx)
+	c.reportMembers()
+	c.reportSignatures()
+
+	failed := c.due.Failed
+	err := errors.Join(failed.Keys, failed.Restated, failed.Contradictions, failed.Image, failed.Config, failed.Signatures, ofPlatform)
+	allAnswer := len(c.view.Nodes) > 0 && !slices.ContainsFunc(c.view.Nodes, isUnreachable)
+	c.Directory.doubt = errors.Join(c.due.Doubts...)
+	c.Directory.Complete = err == nil && c.Directory.doubt == nil && allAnswer
 	switch {
 	case err != nil:
 		c.cannot("The directory cannot be compared with the cluster", err)
@@ -35,41 +42,46 @@ func (c *collector) differs(format string, arguments ...any) {
 	c.Directory.Differences = append(c.Directory.Differences, fmt.Sprintf(format, arguments...))
 }
 
-func (c *collector) compareImage() (err error) {
-	c.run.Image, err = bake.Described(c.run.Dir, c.view)
-	if err != nil {
-		return err
-	}
-	if c.run.Image.RootHash == "" {
+func (c *collector) reportImage() {
+	switch {
+	case c.due.Failed.Image != nil:
+	case c.due.Image.RootHash == "":
 		c.differs("The image that %s describes has not been baked.", c.run.Dir.Path(clusterdir.TemplateDir))
-		return nil
+	case len(c.due.OtherImage) > 0:
+		c.differs("The image %s does not run on %s.", c.due.Image.Version, clusterdir.List(c.due.OtherImage))
 	}
-	others := c.view.Select(func(n clusterdir.Node) bool { return n.RootHash() != "" && !c.run.Image.RunsOn(n) })
-	awaitsNewMachines := len(keys.WithRetiredImage(c.run.Dir, c.view)) > 0 // That has its own task.
-	if len(others) > 0 && !awaitsNewMachines {
-		c.differs("The image %s does not run on %s.", c.run.Image.Version, clusterdir.List(others))
-	}
-	return nil
 }
 
-func (c *collector) compareConfig(ctx context.Context) error {
-	var others []clusterdir.Node
-	for _, n := range c.view.Select(clusterdir.Node.Answers) {
-		wanted, err := c.run.Provider.NodeConfig(ctx, c.run, n)
-		if err != nil {
-			return err
-		}
-		if wanted != nil && n.Status.ConfigDigest != "" && node.Digest(wanted) != n.Status.ConfigDigest {
+func (c *collector) reportConfig() {
+	var others, unfinished []clusterdir.Node
+	for _, n := range c.due.OtherConfig {
+		if n.Status.IsReloading() {
+			unfinished = append(unfinished, n)
+		} else {
 			others = append(others, n)
 		}
 	}
 	if len(others) > 0 {
 		c.differs("Another node.hcl is in effect on %s.", clusterdir.List(others))
 	}
-	return nil
+	if len(unfinished) > 0 {
+		c.differs("A reload has not finished on %s.", clusterdir.List(unfinished))
+	}
 }
 
-func (c *collector) compareMembers() {
+// reportSignatures shows the other roles what they can see without the root CA's key: a chain that lacks the company's CA.
+func (c *collector) reportSignatures() {
+	cross := derived.FactsOf(c.run).Cross(c.run.Dir)
+	for _, n := range c.view.Select(comparison.CanBeSigned) {
+		if difference := cross.Difference(n.Presented()); difference != "" {
+			c.differs("The certificate chain of %s %s.", n.Name, difference)
+		}
+	}
+	c.Directory.Differences = append(c.Directory.Differences, c.due.Signatures...)
+}
+
+// reportMembers takes the place of the list of machines, for which up has the platform's credentials.
+func (c *collector) reportMembers() {
 	isSurplus := func(n clusterdir.Node) bool { return !c.view.Describes(n) && !c.isOldServer(n) }
 	if surplus := c.view.Select(isSurplus); len(surplus) > 0 {
 		c.differs("The directory does not describe %s.", clusterdir.List(surplus))
@@ -83,14 +95,8 @@ func (c *collector) compareMembers() {
 	}
 }
 
-// Applier is a provider whose files take effect through another tool, so that the nodes do not show an edit.
-type Applier interface {
-	// Unapplied describes such an edit in a sentence, or returns "".
-	Unapplied(context.Context, *clusterdir.Run) (string, error)
-}
-
-func (c *collector) compareApplied(ctx context.Context) error {
-	provider, applies := c.run.Provider.(Applier)
+func (c *collector) reportUnapplied(ctx context.Context) error {
+	provider, applies := c.run.Provider.(comparison.Applier)
 	if !applies {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package clusterstatus
 
 import (
-	"context"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -16,12 +15,11 @@ func (c *collector) checkOwnKeys() {
 	}
 }
 
-func (c *collector) checkEarlierKeys(ctx context.Context) {
-	work, err := lockout.Compare(ctx, c.run, c.view)
-	if err != nil {
+func (c *collector) reportEarlierKeys() {
+	if err := c.due.Failed.Untrusted; err != nil {
 		c.cannot("The cluster's logins cannot be checked", err)
 	}
-	if due := work.Sentences(); len(due) > 0 {
+	if due := c.due.Untrusted.Sentences(); len(due) > 0 {
 		c.ask("An admin must finish the change of keys. "+strings.Join(due, " "), c.up())
 	}
 	if c.view.Serves() { // up replaces no key before that.
@@ -29,15 +27,11 @@ func (c *collector) checkEarlierKeys(ctx context.Context) {
 	}
 }
 
-func (c *collector) checkProvisioners(ctx context.Context) {
-	if !c.run.IsAdmin() || !c.view.Serves() || !keys.HadProvisioners(c.run.Dir) {
-		return
-	}
-	steps, err := lockout.UpdateProvisioners(ctx, c.run, c.view)
-	if err != nil {
+func (c *collector) reportProvisioners() {
+	if err := c.due.Failed.Provisioners; err != nil && keys.HadProvisioners(c.run.Dir) {
 		c.cannot("The provisioners' logins cannot be checked", err)
 	}
-	for _, step := range steps {
+	for _, step := range c.due.Provisioners {
 		c.ask("An admin must update the provisioners' logins. "+step.Title, c.up())
 	}
 }

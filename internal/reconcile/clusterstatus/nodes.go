@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 func (c *collector) checkNodes(ctx context.Context) {
@@ -153,8 +154,11 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
 		return slices.Contains(c.view.Unfetched(), o.Owner)
 	})
-	// up changes a node.hcl in this way, and compareConfig notices one that is not the directory's.
-	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool { return keys.IsUsualNotice(c.run.Dir, notice) })
+	// up changes a node.hcl in this way, and the comparison names the nodes that need a reload.
+	needsReload := slices.Contains(clusterdir.Names(c.due.OtherConfig), n.Name)
+	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool {
+		return keys.IsUsualNotice(c.run.Dir, notice) || (needsReload && notice == node.ReloadNotice)
+	})
 	findings := status.Findings(c.Time)
 	if status.Cluster != "" && status.Cluster != c.Cluster {
 		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))

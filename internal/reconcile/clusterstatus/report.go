@@ -106,4 +106,6 @@ type Comparison struct {
 	// Complete means that all files could be read, and that all nodes have answered.
 	Complete    bool     `json:"complete"`
 	Differences []string `json:"differences"` // sentences
+	// doubt says what the server has not let an admin check. It may be nil.
+	doubt error
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/expiryreport"
 )
@@ -136,6 +137,8 @@ func (c Comparison) describe() string {
 	switch {
 	case len(c.Differences) > 0:
 		return strings.Join(c.Differences, " ")
+	case c.doubt != nil:
+		return "could not be compared completely: " + hints.Line(c.doubt)
 	case !c.Complete:
 		return "could not be compared completely"
 	}
