@@ -23,7 +23,7 @@ type observations struct {
 
 // Observe asks all nodes for their status now. The callers of [Run.Poll] get the view too.
 func (r *Run) Observe(ctx context.Context) (View, error) {
-	r.observations.begin()
+	r.shared().observations.begin()
 	return r.completeObservation(ctx)
 }
 
@@ -31,10 +31,10 @@ func (r *Run) Observe(ctx context.Context) (View, error) {
 // the nodes rest before it asks them. extraRest leaves the next observation to a caller with its own schedule.
 func (r *Run) Poll(ctx context.Context, since time.Time, extraRest time.Duration) (View, error) {
 	for range wait.Every(50 * time.Millisecond).Attempts(ctx) {
-		if v := r.observations.latestView(); !v.Time.Before(since) {
+		if v := r.shared().observations.latestView(); !v.Time.Before(since) {
 			return v, nil
 		}
-		if r.observations.beginIfRested(extraRest) {
+		if r.shared().observations.beginIfRested(extraRest) {
 			return r.completeObservation(ctx)
 		}
 	}
@@ -46,7 +46,7 @@ func (r *Run) completeObservation(ctx context.Context) (View, error) {
 	v, err := r.askNodes(ctx)
 	v.Time = began
 	r.markForeign(v)
-	r.observations.end(v, err)
+	r.shared().observations.end(v, err)
 	return v, err
 }
 

@@ -20,8 +20,9 @@ type Run struct {
 	Dir      Directory
 	Provider Provider
 	Access   Access
-	Options  Options
-	// Image is the image that the nodes should run. It is set before the machines are listed, and again after a bake.
+	// Options never change. [Run.With] gives other ones to a part of the work.
+	Options Options
+	// Image is the image that the steps of a plan give to the nodes. It is set once the plan has been made, and again by a bake.
 	Image Image
 	// Attended means that a person follows the run, and can act while it waits.
 	Attended bool
@@ -40,12 +41,39 @@ type Run struct {
 
 	// StoreCAs are trusted for object stores, beside the CAs that the directory names. They are in PEM, and may be empty.
 	StoreCAs []byte
-	// StoreTimeouts has the error of each object store that has not answered in time, by its name.
-	StoreTimeouts sync.Map
 
-	observations observations
-	said         sync.Map
+	memory *memory
 }
+
+// memory is what a run has learnt. The runs that [Run.With] returns share it.
+type memory struct {
+	observations        observations
+	said, storeTimeouts sync.Map
+}
+
+// makingMemory lets callers write a run as a literal, and use it from several goroutines.
+var makingMemory sync.Mutex
+
+func (r *Run) shared() *memory {
+	makingMemory.Lock()
+	defer makingMemory.Unlock()
+	if r.memory == nil {
+		r.memory = &memory{}
+	}
+	return r.memory
+}
+
+// With returns the same run with other options.
+func (r *Run) With(o Options) *Run {
+	shared := r.shared()
+	other := *r
+	other.memory = shared
+	other.Options = o
+	return &other
+}
+
+// StoreTimeouts has the error of each object store that has not answered in time, by its name.
+func (r *Run) StoreTimeouts() *sync.Map { return &r.shared().storeTimeouts }
 
 // Options are what the command line asks for beyond the directory.
 type Options struct {
@@ -73,7 +101,7 @@ func (o Options) RisksBackup() bool { return o.NoBackup || o.Restore != "" }
 
 // SayOnce is Say for a sentence that several steps or polls may come upon.
 func (r *Run) SayOnce(sentence string) {
-	if _, repeated := r.said.LoadOrStore(sentence, true); !repeated {
+	if _, repeated := r.shared().said.LoadOrStore(sentence, true); !repeated {
 		r.Say(sentence)
 	}
 }

@@ -12,7 +12,7 @@ type Provider interface {
 	clusterdir.Provider
 	// List changes nothing, and the image may not have been baked yet. While all nodes answer, it takes at most a few
 	// seconds, and needs none of the directory's private keys.
-	List(context.Context, *clusterdir.Run, clusterdir.View) (Listing, error)
+	List(context.Context, *clusterdir.Run, clusterdir.View, clusterdir.Image) (Listing, error)
 	// PlanTeardown changes nothing. It finds what is left, also after an interrupted teardown on another computer.
 	PlanTeardown(context.Context, *clusterdir.Run, clusterdir.View) (Teardown, error)
 }

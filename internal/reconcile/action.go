@@ -20,12 +20,13 @@ type Kind string
 
 // The kinds of actions.
 const (
-	kindWait    Kind = "wait"
-	kindShares  Kind = "shares"
-	kindPowerOn Kind = "power on"
-	kindBake    Kind = "bake"
-	kindRenew   Kind = "renew"
-	kindBackup  Kind = "backup"
+	kindWait      Kind = "wait"
+	kindShares    Kind = "shares"
+	kindPowerOn   Kind = "power on"
+	kindBake      Kind = "bake"
+	kindRenew     Kind = "renew"
+	kindBackup    Kind = "backup"
+	kindKeepImage Kind = "keep image"
 
 	kindAccess       Kind = "access"
 	kindPublish      Kind = "publish"
@@ -52,7 +53,7 @@ func (k Kind) privilege() privilege {
 	switch k {
 	case kindWait, kindShares:
 		return readOnly
-	case kindPowerOn, kindBake, kindRenew, kindBackup:
+	case kindPowerOn, kindBake, kindRenew, kindBackup, kindKeepImage:
 		return maintenance
 	}
 	return apply

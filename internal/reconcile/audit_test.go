@@ -78,7 +78,7 @@ func TestBucketOfACloudIsDeletedOnlyWhenItsAuditLogIsCopied(t *testing.T) {
 
 func TestTeardownThatHasStoppedTheServersNeedsNoFurtherBackup(t *testing.T) {
 	for state, isRefused := range map[string]bool{operator.ServerDown: false, operator.ServerSealed: true} {
-		d := destroyer{up: &up{Run: &clusterdir.Run{Dir: "prod"}}, view: viewOf(operator.ServerDown, state)}
+		d := destroyer{up: &up{observer: newObserver(&clusterdir.Run{Dir: "prod"})}, view: viewOf(operator.ServerDown, state)}
 		d.record.Teardown = clusterdir.Teardown{Time: time.Now(), Stopped: true}
 		if _, err := d.lastBackup(); (err != nil) != isRefused {
 			t.Errorf("with a server that is %s: %v", state, err)

@@ -47,11 +47,11 @@ func (u *up) awaitAllStep() clusterdir.Step {
 }
 
 // checkNoneIsLost returns an error if neither time nor key holders can bring a node of the directory back.
-func (u *up) checkNoneIsLost(v clusterdir.View) error {
-	problems := []error{v.CheckUnlocked(u.Dir), v.CheckForeign(u.Dir, v.Describes)}
+func (o *observer) checkNoneIsLost(v clusterdir.View) error {
+	problems := []error{v.CheckUnlocked(o.Dir), v.CheckForeign(o.Dir, v.Describes)}
 	for _, n := range v.Select(v.Describes) {
 		if v.IsFalselyRemoved(n) {
-			problems = append(problems, clusterdir.FalseRemovalError(u.Dir, n))
+			problems = append(problems, clusterdir.FalseRemovalError(o.Dir, n))
 		}
 	}
 	return errors.Join(problems...)
@@ -67,10 +67,10 @@ func (u *up) awaitTitle() string {
 const noneServes = "no node serves"
 
 // unsettled says what the nodes lack, unless that is only the shares of other holders, a recovery key or a replacement.
-func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
+func (o *observer) unsettled(v clusterdir.View, skipsSilent bool) []string {
 	var reasons []string
 	started := len(v.Nodes) - len(v.Select(v.IsDismissed))
-	if size := u.Provider.Cluster().Size; started < size && !skipsSilent {
+	if size := o.Provider.Cluster().Size; started < size && !skipsSilent {
 		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", started, size))
 	}
 	needsPeople := func(n clusterdir.Node) bool {
@@ -82,8 +82,8 @@ func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
 		waitsForOthers := n.WaitsForLeader() || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), n.IsForeign(), n.IsSealedOnPurpose(), v.IsFalselyRemoved(n):
-		case n.Answers() && v.IsLeftOut(n), u.awaitsLockOut(v, n):
-		case n.AwaitsHolders() && !u.unsealer.owesShare(n):
+		case n.Answers() && v.IsLeftOut(n), o.awaitsLockOut(v, n):
+		case n.AwaitsHolders() && !o.unsealer.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case v.IsDismissed(n) && v.Serves():
 		case skipsSilent && !n.Answers():

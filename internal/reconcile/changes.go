@@ -9,7 +9,7 @@ import (
 
 // describeChanges returns the text above the steps of a plan.
 func (p *planner) describeChanges(appliesDirectory bool) string {
-	if p.confirmed != nil {
+	if p.earlier.confirmed != nil {
 		return p.describeFurtherChanges()
 	}
 	heading, earlier := p.earlierSettings()
@@ -22,7 +22,7 @@ func (p *planner) describeChanges(appliesDirectory bool) string {
 		return ""
 	case earlier == nil && p.established:
 		return "The earlier settings are unknown, so any of these may be new:\n" + p.Settings.String() + p.describeRecipients(nil)
-	case earlier != nil && len(p.due.OtherConfig) > 0 && !p.finishesRestore(p.observedState):
+	case earlier != nil && len(p.due.OtherConfig) > 0 && !p.finishesRestore():
 		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" +
 			p.describeRecipients(nil)
 	}
@@ -31,8 +31,8 @@ func (p *planner) describeChanges(appliesDirectory bool) string {
 
 // describeFurtherChanges repeats nothing that an earlier plan of this run has shown.
 func (p *planner) describeFurtherChanges() string {
-	changes := p.Recipients.Since(p.confirmed.Recipients).Added()
-	maps.Copy(changes, p.Settings.Since(p.confirmed.Settings))
+	changes := p.Recipients.Since(p.earlier.confirmed.Recipients).Added()
+	maps.Copy(changes, p.Settings.Since(p.earlier.confirmed.Settings))
 	if len(changes) == 0 {
 		return ""
 	}
@@ -41,7 +41,7 @@ func (p *planner) describeFurtherChanges() string {
 
 // earlierSettings returns the versions that nodes may have, or nil if they are unknown. Only an admin can ask the cluster.
 func (p *planner) earlierSettings() (heading string, versions []revision.Settings) {
-	if p.lease != nil {
+	if p.lock != nil {
 		h := p.history()
 		if h.Finished != nil {
 			return "Changes since the cluster last matched its directory:\n", []revision.Settings{h.Finished, h.Current.Settings}

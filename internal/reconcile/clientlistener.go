@@ -18,7 +18,7 @@ type listenerKeeper interface {
 // checkClientListener lets a restore and a repair go on with a certificate that has expired.
 func (u *up) checkClientListener(p *plan) error {
 	keeper, keepsFiles := u.Provider.(listenerKeeper)
-	startsCluster := p.isFirstStart && p.has(kindCreate)
+	startsCluster := p.isFirstStart() && p.has(kindCreate)
 	sendsFiles := startsCluster || p.has(kindReload)
 	if !keepsFiles || !sendsFiles || !u.IsAdmin() {
 		return nil

@@ -12,31 +12,30 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 )
 
-// compareDerived keeps a directory that contradicts itself from creating or destroying machines. It returns that as an
+// checkContradictions keeps a directory that contradicts itself from creating or destroying machines. It returns that as an
 // error if there is no cluster to revive or to keep.
-func (u *up) compareDerived(f *observedState) error {
-	u.differences = f.due.Contradictions
-	if err := f.due.Failed.Contradictions; err != nil {
+func (p *planner) checkContradictions() error {
+	if err := p.due.Failed.Contradictions; err != nil {
 		return err
 	}
-	f.machines.Warnings = append(f.machines.Warnings, u.differences.Warnings()...)
-	blocked := u.differences.Blocked()
-	mayHaveCluster := derived.HasStarted(f.record, f.view) || len(f.machines.PowerOn) > 0
+	p.machines.Warnings = append(p.machines.Warnings, p.due.Contradictions.Warnings()...)
+	blocked := p.due.Contradictions.Blocked()
+	mayHaveCluster := derived.HasStarted(p.record, p.view) || len(p.machines.PowerOn) > 0
 	if blocked == nil || !mayHaveCluster {
 		return blocked
 	}
-	f.machines.Blocked = errors.Join(blocked, f.machines.Blocked)
-	f.machines.Repairs = false
+	p.machines.Blocked = errors.Join(blocked, p.machines.Blocked)
+	p.machines.Repairs = false
 	return nil
 }
 
 // checkDecryptionKeys keeps a new cluster from encrypting its backups and its disks' recovery keys to keys that nobody
 // has. It only warns about a cluster that exists, which may need this run to stay up.
-func (u *up) checkDecryptionKeys(f *observedState) error {
+func (p *planner) checkDecryptionKeys() error {
 	var missing []string
 	for _, name := range []string{clusterdir.BackupKey, clusterdir.RecoveryKey} {
-		if _, err := os.Stat(u.Dir.Path(name)); errors.Is(err, fs.ErrNotExist) {
-			missing = append(missing, u.Dir.Path(name))
+		if _, err := os.Stat(p.Dir.Path(name)); errors.Is(err, fs.ErrNotExist) {
+			missing = append(missing, p.Dir.Path(name))
 		}
 	}
 	if len(missing) == 0 {
@@ -44,10 +43,10 @@ func (u *up) checkDecryptionKeys(f *observedState) error {
 	}
 	err := hints.With(fmt.Errorf("the directory lacks %s, so nobody could decrypt what the nodes encrypt for it", strings.Join(missing, " and ")),
 		"get each file back from version control, or from another copy of the directory")
-	if !derived.HasStarted(f.record, f.view) && len(f.machines.PowerOn) == 0 {
+	if !derived.HasStarted(p.record, p.view) && len(p.machines.PowerOn) == 0 {
 		return err
 	}
-	f.machines.Warnings = append(f.machines.Warnings, inOneLine(err))
+	p.machines.Warnings = append(p.machines.Warnings, inOneLine(err))
 	return nil
 }
 

@@ -32,12 +32,13 @@ type destroyer struct {
 
 // Destroy tears the cluster of a directory down. Unless the options say otherwise, it keeps all that a restore needs.
 func Destroy(ctx context.Context, r *clusterdir.Run, o Approval) (Remains, error) {
-	r.Options.Destroy = true
+	options := r.Options
+	options.Destroy = true
 	if !r.IsAdmin() {
 		name, role := r.Access.Person()
 		return Remains{}, fmt.Errorf("only an admin can destroy a cluster, and %s has the role %s", name, role)
 	}
-	return withRun(ctx, r, o, func(u *up, ctx context.Context) (Remains, error) {
+	return withRun(ctx, r.With(options), o, func(u *up, ctx context.Context) (Remains, error) {
 		d := &destroyer{up: u}
 		err := d.run(ctx)
 		if pending, waits := errors.AsType[*clusterdir.Pending](err); waits {
@@ -64,6 +65,7 @@ func (d *destroyer) run(ctx context.Context) error {
 	if err != nil || len(p.actions) == 0 {
 		return err
 	}
+	d.Image = p.image
 	if err := d.approve(ctx, p); err != nil {
 		return err
 	}
@@ -93,11 +95,9 @@ func (d *destroyer) examine(ctx context.Context, mine version) (err error) {
 	if err != nil {
 		return err
 	}
-	given := d.Options
-	if err := d.checkFresh(ctx, d.record, mine); err != nil {
+	if err := d.checkStillFresh(ctx, mine); err != nil {
 		return err
 	}
-	d.Options = given // An intended revert must not excuse a node that refuses this copy.
 	d.teardown, err = PlanTeardown(ctx, d.Run, d.view, LiveCluster{d.Run})
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (d *destroyer) observeWithLease(ctx context.Context) (err error) {
 	if err := d.view.CheckForeign(d.Dir, acceptsServer); err != nil {
 		return err
 	}
-	if err := d.checkNames(d.view); err != nil || backups.AwaitsRestore(d.Dir, d.view) {
+	if err := checkNames(d.Run, d.view); err != nil || backups.AwaitsRestore(d.Dir, d.view) {
 		return err
 	}
 	err = d.openLease(ctx, d.view)
@@ -152,7 +152,7 @@ func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 		return nil, err
 	}
 	all := slices.Concat(
-		actions(kindBake, baking...),
+		actions(kindBake, baking.Steps...),
 		actions(kindBackup, securing...), // The last backup comes as late as possible.
 		actions(kindDestroy, d.teardown.Destroy...),
 		actions(kindDestroy, d.finish()...),
@@ -167,7 +167,7 @@ func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 	if d.Options.DeleteBackups {
 		heading = fmt.Sprintf("This destroys the cluster %s at %s WITH ITS BACKUPS. Nothing can bring it back. Its audit log is kept.\n", cluster.Name, cluster.Hostname)
 	}
-	return &plan{actions: all, changes: heading, warnings: slices.Concat(d.warnings, d.teardown.Warnings)}, nil
+	return &plan{actions: all, image: baking.Image, changes: heading, warnings: slices.Concat(d.warnings, d.teardown.Warnings)}, nil
 }
 
 // checkMachinesAreKnown does not take a copy's ignorance for a teardown. Only one copy has the machines of a lab.
@@ -193,12 +193,11 @@ func (d *destroyer) checkNotRestored() error {
 }
 
 // bake gets the image for a platform whose installer erases the disks.
-func (d *destroyer) bake(ctx context.Context) ([]clusterdir.Step, error) {
+func (d *destroyer) bake(ctx context.Context) (bake.Work, error) {
 	if !slices.ContainsFunc(d.teardown.Destroy, func(s clusterdir.Step) bool { return s.NeedsImage }) {
-		return nil, nil
+		return bake.Work{}, nil
 	}
-	work, err := bake.Plan(ctx, d.Run, d.view)
-	return work.Steps, err
+	return bake.Plan(ctx, d.Run, d.view, false)
 }
 
 // knowsCluster reports whether there is anything that a teardown could destroy, or that a restore could bring back.

@@ -23,7 +23,7 @@ func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
 		"nothing is deleted": {clusterdir.Options{}, destroyed.Add(time.Hour), false},
 	} {
 		d := destroyer{
-			up:      &up{Run: &clusterdir.Run{Dir: "prod", Options: c.options}},
+			up:      &up{observer: newObserver(&clusterdir.Run{Dir: "prod", Options: c.options})},
 			record:  clusterdir.Record{Teardown: clusterdir.Teardown{Time: destroyed, Finished: true}},
 			backups: backups.Assessment{Copy: &backups.Copy{Taken: c.taken}},
 		}
@@ -34,7 +34,7 @@ func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
 }
 
 func TestCopyWithoutMachinesDoesNotCallTheClusterDestroyed(t *testing.T) {
-	d := destroyer{up: &up{Run: &clusterdir.Run{Dir: "try"}}, record: clusterdir.Record{ClusterID: "id"}}
+	d := destroyer{up: &up{observer: newObserver(&clusterdir.Run{Dir: "try"})}, record: clusterdir.Record{ClusterID: "id"}}
 	if _, err := d.plan(t.Context()); err == nil || !strings.Contains(err.Error(), "knows none of its machines") {
 		t.Errorf("got %v", err)
 	}

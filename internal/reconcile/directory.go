@@ -44,11 +44,11 @@ type version struct {
 	digest string
 }
 
-func (u *up) readVersion() (version, error) {
-	digest, err := digestOf(u.Dir)
+func (o *observer) readVersion() (version, error) {
+	digest, err := digestOf(o.Dir)
 	if err != nil {
 		return version{}, err
 	}
-	described, err := revision.Read(u.Run, false)
+	described, err := revision.Read(o.Run, false)
 	return version{described, digest}, err
 }

@@ -35,59 +35,59 @@ func keyOf(f clusterdir.Fault) faultKey {
 }
 
 // reportFaults names each fault once in a run, unless it concerns only machines that are being terminated.
-func (u *up) reportFaults(v clusterdir.View) {
+func (o *observer) reportFaults(v clusterdir.View) {
 	stays := func(n clusterdir.Node) bool { return !v.IsDismissed(n) }
-	for _, f := range v.Diagnose(u.Dir) {
+	for _, f := range v.Diagnose(o.Dir) {
 		if isMoot := v.Serves() && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, stays); isMoot {
 			continue
 		}
 		if f.Kind == readiness.FailingUnit {
-			u.reportFailingUnit(f)
+			o.reportFailingUnit(f)
 			continue
 		}
-		if _, repeated := u.reportedFaults.LoadOrStore(keyOf(f), true); !repeated {
-			u.Say(f.String())
+		if _, repeated := o.reportedFaults.LoadOrStore(keyOf(f), true); !repeated {
+			o.Say(f.String())
 		}
 	}
 }
 
 // reportLaunchFailure names each reason once in a run.
-func (u *up) reportLaunchFailure(ctx context.Context) {
-	reporter, launches := u.Provider.(platform.LaunchReporter)
+func (o *observer) reportLaunchFailure(ctx context.Context) {
+	reporter, launches := o.Provider.(platform.LaunchReporter)
 	if !launches {
 		return
 	}
-	failure := reporter.LaunchFailure(ctx, u.Run)
+	failure := reporter.LaunchFailure(ctx, o.Run)
 	if failure == "" {
 		return
 	}
-	if _, repeated := u.reportedFaults.LoadOrStore(failure, true); !repeated {
-		u.Say("The cloud cannot start a machine: " + failure)
+	if _, repeated := o.reportedFaults.LoadOrStore(failure, true); !repeated {
+		o.Say("The cloud cannot start a machine: " + failure)
 	}
 }
 
 // diagnose precedes each plan, whose login would fail at a node that is still correcting its clock.
-func (u *up) diagnose(ctx context.Context) (v clusterdir.View, err error) {
+func (o *observer) diagnose(ctx context.Context) (v clusterdir.View, err error) {
 	for range wait.Every(3 * pace).For(correctionTime).Attempts(ctx) {
-		v, err = u.unsealer.observe(ctx)
+		v, err = o.unsealer.observe(ctx)
 		if err != nil || !slices.ContainsFunc(v.Nodes, clusterdir.Node.IsCorrectingClock) {
 			break
 		}
 	}
-	u.reportFaults(v)
+	o.reportFaults(v)
 	return v, cmp.Or(err, ctx.Err())
 }
 
 // watchFaults reports the faults that appear while a step waits by itself, as a rollout or a platform does.
-func (u *up) watchFaults(ctx context.Context) (stop func()) {
+func (o *observer) watchFaults(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup
 	background.Go(func() {
 		for range wait.Every(faultInterval).Delayed().Attempts(ctx) {
-			if v, err := u.Poll(ctx, time.Now().Add(-faultInterval/2), 0); err == nil {
-				u.reportFaults(v)
+			if v, err := o.Poll(ctx, time.Now().Add(-faultInterval/2), 0); err == nil {
+				o.reportFaults(v)
 			}
-			u.reportLaunchFailure(ctx)
+			o.reportLaunchFailure(ctx)
 		}
 	})
 	return func() {
@@ -110,37 +110,37 @@ func unexplained(v clusterdir.View, faults clusterdir.Diagnosis, reasons []strin
 }
 
 // reportUnreachable spares the user the rest of the wait for a member that will not return.
-func (u *up) reportUnreachable(ctx context.Context, v clusterdir.View) {
+func (o *observer) reportUnreachable(ctx context.Context, v clusterdir.View) {
 	for _, m := range v.Members() {
 		n := v.NodeAt(m.Host)
 		if n.Node == nil || !v.Describes(n) || !n.IsUnreachable() {
 			continue
 		}
-		if _, repeated := u.reportedUnreachable.LoadOrStore(n.Name, true); !repeated { // Each hint takes a login.
-			u.Say(n.Name + " is still unreachable; " + u.UnreachableHint(ctx, v, n))
+		if _, repeated := o.reportedUnreachable.LoadOrStore(n.Name, true); !repeated { // Each hint takes a login.
+			o.Say(n.Name + " is still unreachable; " + o.UnreachableHint(ctx, v, n))
 		}
 	}
 }
 
 // timeoutError leads to the remedy itself, because status would only advise another run.
-func (u *up) timeoutError(ctx context.Context, v clusterdir.View, lines []string) error {
-	err := fmt.Errorf("nothing has changed for %s:\n%s", u.Options.Timeout, strings.Join(lines, "\n"))
+func (o *observer) timeoutError(ctx context.Context, v clusterdir.View, lines []string) error {
+	err := fmt.Errorf("nothing has changed for %s:\n%s", o.Options.Timeout, strings.Join(lines, "\n"))
 	unreachable := v.Select(func(n clusterdir.Node) bool { return v.Describes(n) && n.IsUnreachable() })
 	switch {
 	case len(unreachable) > 0:
-		return hints.With(err, u.UnreachableHint(ctx, v, unreachable[0]))
-	case len(v.Diagnose(u.Dir)) > 0:
+		return hints.With(err, o.UnreachableHint(ctx, v, unreachable[0]))
+	case len(v.Diagnose(o.Dir)) > 0:
 		return err
 	}
-	return hints.With(err, u.Dir.Command("status")+" says what to do")
+	return hints.With(err, o.Dir.Command("status")+" says what to do")
 }
 
 // checkRoomToUnseal keeps a run from calling the key holders to a server that cannot write.
-func (u *up) checkRoomToUnseal(v clusterdir.View) error {
+func (o *observer) checkRoomToUnseal(v clusterdir.View) error {
 	sealed := v.Select(clusterdir.Node.AwaitsHolders)
 	hasRoom := func(n clusterdir.Node) bool { return !n.HasFullDataDisk() }
 	if len(sealed) == 0 || slices.ContainsFunc(sealed, hasRoom) || v.Serves() {
 		return nil
 	}
-	return errors.New(strings.Join(v.Diagnose(u.Dir).Lines(), "\n"))
+	return errors.New(strings.Join(v.Diagnose(o.Dir).Lines(), "\n"))
 }

@@ -34,7 +34,7 @@ func TestWaitShowsTheCauseAndLeadsToTheReplacement(t *testing.T) {
 		v.Location.Nodes = append(v.Location.Nodes, n.Name)
 		reasons = append(reasons, nodeReason(v, v.Nodes[i]))
 	}
-	u := &up{Run: &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir())}}
+	u := &up{observer: newObserver(&clusterdir.Run{Dir: clusterdir.Directory(t.TempDir())})}
 	faults := v.Diagnose(u.Dir)
 	err := u.timeoutError(t.Context(), v, append(faults.Lines(), unexplained(v, faults, reasons)...))
 	if !regexp.MustCompile(`^.*\nOn b, .*no bucket.*\nc: .*no route\n.*--replace-machine c$`).MatchString(hints.Render(err)) {

@@ -27,26 +27,26 @@ type unitError struct{ node, text string }
 func errorOf(f clusterdir.Fault) string { return variablePart.ReplaceAllString(f.Problem, "") }
 
 // reportFailingUnit only names the nodes if an earlier one has had the same error.
-func (u *up) reportFailingUnit(f clusterdir.Fault) {
+func (o *observer) reportFailingUnit(f clusterdir.Fault) {
 	var further []clusterdir.Node
 	for _, n := range f.Nodes {
-		if _, repeated := u.reportedFaults.LoadOrStore(unitError{n.Name, errorOf(f)}, true); !repeated {
+		if _, repeated := o.reportedFaults.LoadOrStore(unitError{n.Name, errorOf(f)}, true); !repeated {
 			further = append(further, n)
 		}
 	}
 	if len(further) == 0 {
 		return
 	}
-	first, wasQuoted := u.reportedFaults.LoadOrStore(unitError{"", errorOf(f)}, f.Nodes[0].Name)
+	first, wasQuoted := o.reportedFaults.LoadOrStore(unitError{"", errorOf(f)}, f.Nodes[0].Name)
 	if wasQuoted {
-		u.Say(fmt.Sprintf("On %s, %s fails as it does on %s.", clusterdir.List(further), f.Unit, first))
+		o.Say(fmt.Sprintf("On %s, %s fails as it does on %s.", clusterdir.List(further), f.Unit, first))
 		return
 	}
-	u.Say(f.String())
+	o.Say(f.String())
 }
 
 // showWait keeps the errors of units out of the status line and out of a log's reminders.
-func (u *up) showWait(faults clusterdir.Diagnosis, reasons []string) {
+func (o *observer) showWait(faults clusterdir.Diagnosis, reasons []string) {
 	var states []progress.State
 	for i, line := range faults.Lines() {
 		f := faults[i]
@@ -54,13 +54,13 @@ func (u *up) showWait(faults clusterdir.Diagnosis, reasons []string) {
 			states = append(states, progress.State{Reason: line})
 			continue
 		}
-		u.reportFailingUnit(f)
+		o.reportFailingUnit(f)
 		states = append(states, progress.State{Detail: fmt.Sprintf("%s: waiting for %s", clusterdir.List(f.Nodes), f.Unit)})
 	}
 	for _, reason := range reasons {
 		states = append(states, progress.State{Reason: reason})
 	}
-	u.Progress.Show(states...)
+	o.Progress.Show(states...)
 }
 
 // failurePatience outlasts the time that a cloud takes to grant new machines the use of their seal's key.
@@ -108,22 +108,22 @@ func (c *commonFailure) check(v clusterdir.View, faults clusterdir.Diagnosis) er
 const failureInterval = 15 * time.Second
 
 // unlessAllFail runs a step in which a platform waits for new nodes, and ends it like a wait if they all fail alike.
-func (u *up) unlessAllFail(ctx context.Context, step func(context.Context) error) error {
+func (o *observer) unlessAllFail(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	outage := commonFailure{size: u.Provider.Cluster().Size}
+	outage := commonFailure{size: o.Provider.Cluster().Size}
 	var failure error
 	var background sync.WaitGroup
 	background.Go(func() {
 		defer cancel()
 		for range wait.Every(failureInterval).Delayed().Attempts(ctx) {
-			v, err := u.Poll(ctx, time.Now().Add(-failureInterval), 0)
+			v, err := o.Poll(ctx, time.Now().Add(-failureInterval), 0)
 			if err != nil {
 				continue
 			}
-			faults := v.Diagnose(u.Dir)
+			faults := v.Diagnose(o.Dir)
 			for _, f := range faults {
 				if f.Kind == readiness.FailingUnit {
-					u.reportFailingUnit(f)
+					o.reportFailingUnit(f)
 				}
 			}
 			failure = outage.check(v, faults)

@@ -33,12 +33,8 @@ func (u *up) history() revision.History {
 
 // recordAttempt precedes each step that applies the directory. planned is the directory before the bake.
 func (u *up) recordAttempt(ctx context.Context, planned version) error {
-	record, err := u.Dir.Record()
-	if err != nil {
-		return err
-	}
 	// The cluster may have been unreachable when the plan was made.
-	if err := u.checkFresh(ctx, record, planned); err != nil {
+	if err := u.checkStillFresh(ctx, planned); err != nil {
 		return err
 	}
 	if u.lease.get().Revision == 0 { // The nodes have started with this version.
@@ -142,51 +138,51 @@ func (u *up) historyWith(ctx context.Context, now version) (revision.History, er
 }
 
 // recordUnchanged completes the records of a directory that describes what runs.
-func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
-	if f.stale != nil {
-		u.Say("warning: " + hints.Render(f.stale))
+func (u *up) recordUnchanged(ctx context.Context, p *plan) error {
+	if p.stale != nil {
+		u.Say("warning: " + hints.Render(p.stale))
 	}
 	if u.DryRun || u.lease == nil {
 		return nil
 	}
 	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
-		r.Location = f.view.Location
+		r.Location = p.view.Location
 		r.Teardown = clusterdir.Teardown{}
-		if !u.Image.IsSubstitute() { // Another computer may have the original.
-			r.Image = u.Image
+		if !p.image.IsSubstitute() { // Another computer may have the original.
+			r.Image = p.image
 		}
-		if !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.AwaitsHolders) {
+		if !slices.ContainsFunc(p.view.Nodes, clusterdir.Node.AwaitsHolders) {
 			r.Restore = clusterdir.Restore{}
 		}
 	})
-	if err != nil || f.stale != nil {
+	if err != nil || p.stale != nil {
 		return err
 	}
-	u.reportNewRecipients(f)
-	if err := u.finishRevision(ctx, f); err != nil {
+	u.reportNewRecipients(p.observation)
+	if err := u.finishRevision(ctx, p); err != nil {
 		return err
 	}
-	return u.saveAppliedRecipients(f.Recipients)
+	return u.saveAppliedRecipients(p.Recipients)
 }
 
 // finishRevision writes nothing if the cluster and the directory know the same finished revision.
-func (u *up) finishRevision(ctx context.Context, f observedState) error {
+func (u *up) finishRevision(ctx context.Context, p *plan) error {
 	e := u.lease.get()
 	stored := e.storedHistory()
 	hasActed := len(u.done) > 0
-	wasRolledBack := e.isBehind(f.record)
-	isDue := hasActed || wasRolledBack || !stored.IsFinished() || len(stored.Undone(f.Settings, f.record.Revision)) > 0
+	wasRolledBack := e.isBehind(p.record)
+	isDue := hasActed || wasRolledBack || !stored.IsFinished() || len(stored.Undone(p.Settings, p.record.Revision)) > 0
 	anotherRunHasLock := e.Runner != "" && e.Runner != u.lease.runner
 	if isDue && anotherRunHasLock && !wasRolledBack { // A backup that up has taken contains its lock.
 		return nil
 	}
 	if isDue {
-		if err := u.writeHistory(ctx, f.version, f.digest, revision.History.Finish); err != nil {
+		if err := u.writeHistory(ctx, p.version, p.digest, revision.History.Finish); err != nil {
 			return err
 		}
 	}
 	current := u.history().Current
-	if !hasActed && f.record.Revision >= current.Number {
+	if !hasActed && p.record.Revision >= current.Number {
 		return nil
 	}
 	return u.recordSeen(current, current.Settings)

@@ -49,10 +49,12 @@ func (s *team) clone(name string) *up {
 	return u
 }
 
-func (s *team) observe(u *up) observedState {
+func (s *team) observe(u *up) *planner {
 	u.unsealer.view = s.view
-	f := observedState{version: must.Get(u.readVersion()), view: s.view, record: must.Get(u.Dir.Record())}
-	f.stale = u.checkFresh(s.Context(), f.record, f.version)
+	f := u.plannerFor(s.view)
+	f.version = must.Get(u.readVersion())
+	f.record = must.Get(u.Dir.Record())
+	f.reverts, f.stale = f.checkFresh(s.Context(), u.Run, u.reverts)
 	return f
 }
 
@@ -61,13 +63,14 @@ func (s *team) run(u *up, kind Kind, step func(context.Context) error) error {
 	u.open(s.T, s.cluster)
 	defer u.closeLease()
 	defer func() { u.Options = clusterdir.Options{} }()
+	u.reverts = false
 	if step != nil {
-		p := &plan{version: s.observe(u).version, actions: actions(kind, clusterdir.Step{Do: step})}
+		p := &plan{observation: s.observe(u).observation, actions: actions(kind, clusterdir.Step{Do: step})}
 		if err := u.do(s.Context(), p, 0); err != nil {
 			return err
 		}
 	}
-	return u.recordUnchanged(s.Context(), s.observe(u))
+	return u.recordUnchanged(s.Context(), u.plan(s.observe(u)))
 }
 
 func (s *team) reload(u *up, content string) error { return s.reloadOn(u, content, len(s.view.Nodes)) }
@@ -259,7 +262,7 @@ func TestPlanWithoutALoginShowsTheChangesOrAllSettings(t *testing.T) {
 
 func TestKeyThatIsAddedDuringTheQuestionGetsNothing(t *testing.T) {
 	u := newUp(t, "alice")
-	p := &plan{version: must.Get(u.readVersion())}
+	p := &plan{observation: observation{version: must.Get(u.readVersion())}}
 	u.write(t, "keys/backup.pub", "another")
 	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
 }

@@ -37,47 +37,41 @@ func (u *up) openLease(ctx context.Context, v clusterdir.View) error {
 	return u.recordCluster(server.ClusterID, v)
 }
 
-// compareAfterLease opens the lease, and completes a state. If that state leads to any action, its view is no older than
-// the lease: the lock notices only the runs since the lease was read, and the view that the login needs may be from the
-// middle of an earlier run.
-func (u *up) compareAfterLease(ctx context.Context, f observedState, observe func(context.Context) (clusterdir.View, error),
-	compare func(context.Context, observedState) (observedState, error)) (_ observedState, err error) {
+// planAfterLease opens the lease, and makes a plan. If that plan has any action, its view is no older than the lease: the
+// lock notices only the runs since the lease was read, and the view that the login needs may be from the middle of an
+// earlier run. digest is that of the directory.
+func (u *up) planAfterLease(ctx context.Context, v clusterdir.View, digest string, look func(context.Context) (clusterdir.View, error),
+	planFor func(clusterdir.View) (*plan, error)) (*plan, error) {
 	hadLease := u.lease != nil
-	if err := u.openLease(ctx, f.view); err != nil {
-		return f, err
+	if err := u.openLease(ctx, v); err != nil {
+		return nil, err
 	}
 	viewPredatesLease := !hadLease && u.lease != nil
 	if !viewPredatesLease || u.DryRun {
-		return compare(ctx, f)
+		return planFor(v)
 	}
-	if !u.expectsActions(f) {
-		compared, err := compare(ctx, f)
-		if err != nil || u.isIdle(compared) {
-			return compared, err
+	if !u.expectsActions(v, digest) {
+		p, err := planFor(v)
+		if err != nil || p.isIdle() {
+			return p, err
 		}
 	}
-	f.view, err = comparison.Observe(ctx, observe)
+	v, err := comparison.Observe(ctx, look)
 	if err != nil {
-		return f, err
+		return nil, err
 	}
-	if err := u.checkNames(f.view); err != nil {
-		return f, err
+	if err := checkNames(u.Run, v); err != nil {
+		return nil, err
 	}
-	return compare(ctx, f)
+	return planFor(v)
 }
 
-// isIdle is false for a blocked plan, which may get actions when the seal has been recorded.
-func (u *up) isIdle(f observedState) bool {
-	p := u.plan(f)
-	return len(p.titles()) == 0 && p.blocked == nil
-}
-
-// expectsActions saves comparing twice in the cases in which a comparison asks nodes, package mirrors, BMCs or Terraform.
-func (u *up) expectsActions(f observedState) bool {
+// expectsActions saves planning twice in the cases in which that asks nodes, package mirrors, BMCs or Terraform.
+func (u *up) expectsActions(v clusterdir.View, digest string) bool {
 	applied := u.lease.get().Digests
-	isEdited := len(applied) > 0 && !slices.Contains(applied, f.digest)
+	isEdited := len(applied) > 0 && !slices.Contains(applied, digest)
 	isNotReady := func(n clusterdir.Node) bool { return n.NotReadyReason() != "" }
-	return isEdited || slices.ContainsFunc(f.view.Nodes, isNotReady) || u.Options.Update || len(u.Options.Replace) > 0
+	return isEdited || slices.ContainsFunc(v.Nodes, isNotReady) || u.Options.Update || len(u.Options.Replace) > 0
 }
 
 func (u *up) closeLease() {

@@ -37,7 +37,7 @@ func (u *up) apply(t *testing.T, c *quorumtest.Cluster, lock string) error {
 	u.open(t, c)
 	defer u.closeLease()
 	planned := must.Get(u.readVersion())
-	if err := u.checkFresh(t.Context(), must.Get(u.Dir.Record()), planned); err != nil {
+	if err := u.checkStillFresh(t.Context(), planned); err != nil {
 		return err
 	}
 	u.write(t, lockFile, lock)

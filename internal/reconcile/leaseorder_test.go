@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -12,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
-	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -47,30 +47,28 @@ func TestPlanUsesNoViewFromBeforeTheLeaseWasRead(t *testing.T) {
 	}
 	u := newUp(t, "bob")
 	u.Access = admitted{u.Access, server.URL}
-	first := observedState{view: must.Get(observe(t.Context()))}
-	v := must.Get(u.compareAfterLease(t.Context(), first, observe, findsNoDifference)).view
+	first := must.Get(observe(t.Context()))
+	planFor := func(v clusterdir.View) (*plan, error) { return u.plan(u.plannerFor(v)), nil }
+	v := must.Get(u.planAfterLease(t.Context(), first, "", observe, planFor)).view
 	if serving := len(v.Select(clusterdir.Node.Serves)); serving != 3 {
 		t.Errorf("the plan sees %d of 3 nodes serve", serving)
 	}
 }
 
-func findsNoDifference(_ context.Context, f observedState) (observedState, error) { return f, nil }
-
 func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
 	defer server.Close()
-	otherSeal := observedState{due: comparison.Result{Signatures: []string{"Sign"}}, record: clusterdir.Record{Seal: "other"}}
 	for name, c := range map[string]struct {
 		thirdNode          string
 		dryRun, update     bool
-		found              observedState
+		found              parts
 		views, comparisons int
 	}{
 		"idle":           {thirdNode: "standby", views: 1, comparisons: 1},
 		"a dry run":      {thirdNode: "sealed", dryRun: true, views: 1, comparisons: 1},
 		"a sealed node":  {thirdNode: "sealed", views: 2, comparisons: 1},
-		"a due backup":   {thirdNode: "standby", found: observedState{backups: named("Take")}, views: 2, comparisons: 2},
-		"a blocked plan": {thirdNode: "standby", found: otherSeal, views: 2, comparisons: 2},
+		"a due backup":   {thirdNode: "standby", found: parts{backups: named("Take")}, views: 2, comparisons: 2},
+		"a blocked plan": {thirdNode: "standby", found: parts{machines: MachinePlan{Blocked: errors.New("no BMC")}}, views: 2, comparisons: 2},
 		"an update":      {thirdNode: "standby", update: true, views: 2, comparisons: 1},
 	} {
 		u := newUp(t, "bob")
@@ -82,13 +80,13 @@ func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 			views++
 			return u.unsealer.remember(viewOf("active", "standby", c.thirdNode), nil)
 		}
-		compare := func(_ context.Context, f observedState) (observedState, error) {
+		planFor := func(v clusterdir.View) (*plan, error) {
 			comparisons++
-			c.found.view = f.view
-			return c.found, nil
+			f := u.plannerFor(v)
+			f.parts = c.found
+			return u.plan(f), nil
 		}
-		first := observedState{view: must.Get(observe(t.Context()))}
-		must.Get(u.compareAfterLease(t.Context(), first, observe, compare))
+		must.Get(u.planAfterLease(t.Context(), must.Get(observe(t.Context())), "", observe, planFor))
 		if views != c.views || comparisons != c.comparisons {
 			t.Errorf("%s: got %d views and %d comparisons, want %d and %d", name, views, comparisons, c.views, c.comparisons)
 		}

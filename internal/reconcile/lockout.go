@@ -19,16 +19,18 @@ import (
 
 // This file replaces keys of the directory, and has the cluster stop trusting the earlier ones.
 
-// keyChange is the part of an [observedState] that concerns replaced keys.
+// keyChange is the part of the [parts] that concerns replaced keys.
 type keyChange struct {
 	// replacesKeys means that the steps for the keys outdate the image, node.hcl or the certificates.
 	replacesKeys bool
 	// onlyRestates means that those steps repeat the keys in the platform's file, and replace none.
 	onlyRestates bool
+	// isRequested means that those steps are what --replace-key asks for.
+	isRequested bool
 }
 
-// observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
-func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
+// lookWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
+func (u *up) lookWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 	v, err := comparison.Observe(ctx, u.diagnose)
 	if err != nil {
 		return v, err
@@ -55,72 +57,68 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 		return v, err
 	}
 	u.done = append(u.done, step.Title)
-	return u.observeWithAllKeys(ctx)
+	return u.lookWithAllKeys(ctx)
 }
 
-func (u *up) lacksKeysError() error {
-	return hints.With(fmt.Errorf("this copy of %s is outdated: the cluster's keys have been replaced since", u.Dir),
-		"pull the directory, or undo the revert of its keys; if that version is lost, run "+u.RepeatWith("--allow-outdated"))
+func (o *observer) lacksKeysError() error {
+	return hints.With(fmt.Errorf("this copy of %s is outdated: the cluster's keys have been replaced since", o.Dir),
+		"pull the directory, or undo the revert of its keys; if that version is lost, run "+o.RepeatWith("--allow-outdated"))
 }
 
 // isShutOut reports whether the nodes refuse this copy's keys. Machines that were off show that only during a wait.
-func (u *up) isShutOut(v clusterdir.View) bool {
-	_, lacksKeys := lockout.LaterKeys(u.Run, v)
+func (o *observer) isShutOut(v clusterdir.View) bool {
+	_, lacksKeys := lockout.LaterKeys(o.Run, v)
 	return lacksKeys && !v.Serves()
 }
 
-// compareKeys completes a state that has the steps for its people.
-func (u *up) compareKeys(f *observedState) (err error) {
-	f.replacesKeys = keys.NeedsGeneration(u.Run)
-	if f.replacesKeys && f.losesShares == nil {
+// planKeys follows [planner.planPeople].
+func (p *planner) planKeys() (err error) {
+	p.replacesKeys = keys.NeedsGeneration(p.Run)
+	if p.replacesKeys && p.losesShares == nil {
 		return nil
 	}
-	if err := f.due.Failed.Untrusted; err != nil {
+	if err := p.due.Failed.Untrusted; err != nil {
 		return err
 	}
-	serves := f.view.IsEstablished() && len(f.restore) == 0
-	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes) && !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.IsLocked)
-	mayChange := f.losesShares == nil && f.view.Tear().CheckStop() == nil
-	isSettled := serves && mayChange && allAnswer && len(f.due.Untrusted.Sentences()) == 0
+	serves := p.view.IsEstablished() && len(p.restore) == 0
+	allAnswer := len(p.view.Select(clusterdir.Node.Answers)) == len(p.view.Nodes) && !slices.ContainsFunc(p.view.Nodes, clusterdir.Node.IsLocked)
+	mayChange := p.losesShares == nil && p.view.Tear().CheckStop() == nil
+	isSettled := serves && mayChange && allAnswer && len(p.due.Untrusted.Sentences()) == 0
 	var steps []clusterdir.Step
 	switch {
-	case u.Options.ReplaceKey != "":
-		steps, err = u.requestedReplacement(*f, isSettled)
+	case p.Options.ReplaceKey != "":
+		steps, err = p.requestedReplacement(isSettled)
+		p.isRequested = len(steps) > 0
 	case isSettled:
-		steps, err = keys.RemoveRetiredRoot(u.Run)
-	case derived.NeedsWiderRoot(u.Run, f.record, f.view):
-		steps = append(steps, keys.ConstrainRootAgain(u.Dir, f.view))
+		steps, err = keys.RemoveRetiredRoot(p.Run)
+	case derived.NeedsWiderRoot(p.Run, p.record, p.view):
+		steps = append(steps, keys.ConstrainRootAgain(p.Dir, p.view))
 	}
 	if mayChange && err == nil && len(steps) == 0 {
-		steps = f.due.Restated
-		err = f.due.Failed.Restated
-		f.onlyRestates = true
+		steps = p.due.Restated
+		err = p.due.Failed.Restated
+		p.onlyRestates = true
 	}
-	f.keys = append(f.keys, steps...)
-	f.replacesKeys = len(steps) > 0
+	p.keys = slices.Concat(p.keys, steps)
+	p.replacesKeys = len(steps) > 0
 	return err
 }
 
-func (u *up) requestedReplacement(f observedState, isSettled bool) ([]clusterdir.Step, error) {
-	steps, err := keys.Replace(u.Run, f.view)
+func (p *planner) requestedReplacement(isSettled bool) ([]clusterdir.Step, error) {
+	steps, err := keys.Replace(p.Run, p.view)
 	if err != nil || len(steps) == 0 {
 		return nil, err
 	}
 	if !isSettled {
 		return nil, hints.With(errors.New("a key is replaced only while the cluster serves, and all nodes answer and have the present keys"),
-			"first run "+u.Dir.Command("up"))
+			"first run "+p.Dir.Command("up"))
 	}
-	replace := steps[0].Do
-	steps[0].Do = func(ctx context.Context) error {
-		u.Options.ReplaceKey = "" // The next round must not repeat it.
-		return replace(ctx)
-	}
-	return steps, f.stale
+	return steps, p.stale
 }
 
 // lockOut comes before the bake, which may take long, and before any machine gets a certificate of the new keys.
 func (p *planner) lockOut() []Action {
-	if !p.established || len(p.restore) > 0 || p.stale != nil || p.lockOutFailure != nil {
+	if !p.established || len(p.restore) > 0 || p.stale != nil || p.earlier.lockOutFailure != nil {
 		return nil
 	}
 	work := p.due.Untrusted
@@ -135,7 +133,7 @@ func (p *planner) lockOut() []Action {
 	if title == "" {
 		return nil
 	}
-	return actions(kindAccess, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return p.runLockOut(ctx, sendsCAs) }})
+	return actions(kindAccess, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return p.steps.runLockOut(ctx, sendsCAs) }})
 }
 
 // runLockOut postpones its failure once the keys are safe, because later steps may repair a node, or take a backup.
@@ -173,11 +171,11 @@ func (u *up) lockOutOfServer(ctx context.Context) error {
 
 // awaitsLockOut reports whether a node's agent may be unable to log in until the next round has signed for it, or has
 // looked at the roles for the first time.
-func (u *up) awaitsLockOut(v clusterdir.View, n clusterdir.Node) bool {
-	if !n.Serves() || !v.IsEstablished() || keys.Generation(u.Dir) == "" {
+func (o *observer) awaitsLockOut(v clusterdir.View, n clusterdir.Node) bool {
+	if !n.Serves() || !v.IsEstablished() || keys.Generation(o.Dir) == "" {
 		return false
 	}
-	return u.lease == nil || lockout.IsUnsigned(u.Dir, n)
+	return o.lease == nil || lockout.IsUnsigned(o.Dir, n)
 }
 
 func (p *planner) updateAgentPolicy() []Action { return actions(kindRenew, p.due.AgentPolicy...) }

@@ -55,8 +55,8 @@ type machinePlanner struct {
 }
 
 // PlanMachines compares the machines with the directory and the run's options. It changes nothing.
-func PlanMachines(ctx context.Context, r *clusterdir.Run, v clusterdir.View, cluster Cluster) (MachinePlan, error) {
-	listing, err := r.Provider.(platform.Provider).List(ctx, r, v)
+func PlanMachines(ctx context.Context, r *clusterdir.Run, v clusterdir.View, image clusterdir.Image, cluster Cluster) (MachinePlan, error) {
+	listing, err := r.Provider.(platform.Provider).List(ctx, r, v, image)
 	if err != nil {
 		return MachinePlan{}, err
 	}

@@ -26,7 +26,7 @@ func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome,
 		return o, nil
 	}
 	o.Waits = slices.ContainsFunc(v.Nodes, clusterdir.Node.AwaitsHolders) || slices.ContainsFunc(v.Nodes, clusterdir.Node.IsSealedOnPurpose)
-	if u.hasOldServers(v) {
+	if hasOldServers(u.Run, v) {
 		o.Waits = true
 		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Provider.Cluster().Size, v.APIPort()))
 		return o, nil
@@ -38,7 +38,7 @@ func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome,
 			Text: "Store nothing in the cluster until enough holders have proven that they can decrypt their key shares. Then run this command again."})
 	}
 	state, err := backups.GetState(ctx, u.Run, v)
-	o.Tasks = slices.Concat(o.Tasks, u.differences.Tasks(u.Dir), keys.Tasks(u.Run, v), listenerTasks(v), rootTokenTasks(v), v.ZoneTasks(u.Dir), state.Tasks)
+	o.Tasks = slices.Concat(o.Tasks, u.contradictions.Tasks(u.Dir), keys.Tasks(u.Run, v), listenerTasks(v), rootTokenTasks(v), v.ZoneTasks(u.Dir), state.Tasks)
 	o.Tasks = v.WithGitTasks(o.Tasks, worktree.Tasks(ctx, u.Dir))
 	return o, err
 }
@@ -58,11 +58,14 @@ func (u *up) waitForHolders(v clusterdir.View) error {
 
 // checkUnsealed ends the run if a node of the directory waits for other holders.
 func (u *up) checkUnsealed(v clusterdir.View) error {
-	isSealed := func(n clusterdir.Node) bool { return v.Describes(n) && n.AwaitsHolders() }
-	if slices.ContainsFunc(v.Nodes, isSealed) {
+	if awaitsHolders(v) {
 		return u.waitForHolders(v)
 	}
 	return v.CheckNoneIsHeld(u.Dir)
+}
+
+func awaitsHolders(v clusterdir.View) bool {
+	return slices.ContainsFunc(v.Select(v.Describes), clusterdir.Node.AwaitsHolders)
 }
 
 // commandForTheRest repeats the wishes that are still open.

@@ -12,41 +12,51 @@ import (
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
-// checkFresh returns an error if a version would undo a change that this copy has never seen. A change that no node has
-// kept does not count.
-func (u *up) checkFresh(ctx context.Context, record clusterdir.Record, mine version) error {
-	if u.lease == nil || u.Options.AllowOutdated {
-		return nil
+// checkFresh returns an error if the directory would undo a change that this copy has never seen. A change that no node
+// has kept does not count, and neither does one that the user has reverted. wasRevert is an earlier result of the run.
+func (o observation) checkFresh(ctx context.Context, r *clusterdir.Run, wasRevert bool) (isRevert bool, _ error) {
+	if o.lock == nil || r.Options.AllowOutdated || wasRevert {
+		return wasRevert, nil
 	}
-	h := u.history()
-	continuesLatest := h.Attempt == nil && u.lease.get().identifies(mine)
-	if record.Revision >= h.Current.Number || continuesLatest {
-		return nil
+	h := o.history()
+	continuesLatest := h.Attempt == nil && o.lock.identifies(o.version)
+	if o.record.Revision >= h.Current.Number || continuesLatest {
+		return false, nil
 	}
 	if h.Current.Settings == nil {
-		return u.outdatedError(h.Current, record, nil)
+		return false, outdatedError(r, h.Current, o.record, nil)
 	}
-	undone := h.Undone(mine.Settings, record.Revision)
+	undone := h.Undone(o.Settings, o.record.Revision)
 	if len(undone) == 0 {
-		return nil
+		return false, nil
 	}
 	// A revert of keys also reverts the record of who has got them, so it is never taken for intended.
-	isIntended := !h.RevertsKeys(undone) && h.Current.Origin.Precedes(ctx, u.Dir)
+	isIntended := !h.RevertsKeys(undone) && h.Current.Origin.Precedes(ctx, r.Dir)
 	if !isIntended {
-		return u.outdatedError(h.Current, record, undone)
+		return false, outdatedError(r, h.Current, o.record, undone)
 	}
-	u.Options.AllowOutdated = true // The bake would refuse to return to an earlier template.
-	return nil
+	return true, nil
 }
 
-func (u *up) outdatedError(missed revision.Revision, record clusterdir.Record, undone revision.Changes) error {
+// checkStillFresh is [observation.checkFresh] with the present record and lock.
+func (u *up) checkStillFresh(ctx context.Context, mine version) error {
+	record, err := u.Dir.Record()
+	if err != nil {
+		return err
+	}
+	now := observation{version: mine, view: u.unsealer.lastView(), record: record, lock: u.readLock()}
+	u.reverts, err = now.checkFresh(ctx, u.Run, u.reverts)
+	return err
+}
+
+func outdatedError(r *clusterdir.Run, missed revision.Revision, record clusterdir.Record, undone revision.Changes) error {
 	effect := ""
 	if len(undone) > 0 {
 		effect = "\nit would take these settings back:\n" + strings.TrimSuffix(undone.String(), "\n")
 	}
 	problem := fmt.Errorf("this copy of %s is outdated: %s has applied revision %d at %s, and the copy knows revision %d%s",
-		u.Dir, missed.Author, missed.Number, missed.Time.Local().Format(time.DateTime), record.Revision, effect)
-	return hints.With(problem, "pull that version; if it is lost or you mean to undo it, run "+u.RepeatWith("--allow-outdated"))
+		r.Dir, missed.Author, missed.Number, missed.Time.Local().Format(time.DateTime), record.Revision, effect)
+	return hints.With(problem, "pull that version; if it is lost or you mean to undo it, run "+r.RepeatWith("--allow-outdated"))
 }
 
 const keysDigestPrefix = "keys:"

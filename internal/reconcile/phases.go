@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
-// mode says how much a plan may do. [up.plan] chooses it.
+// mode says how much a plan may do. [planner.plan] chooses it.
 type mode int
 
 const (
@@ -76,9 +76,9 @@ func (p *planner) sign() []Action {
 	switch {
 	case len(p.due.Signatures) == 0:
 	case p.mode == reviving && p.stale == nil:
-		return actions(kindRenew, p.signStep(p.due.Signatures))
+		return actions(kindRenew, p.steps.signStep(p.due.Signatures))
 	case p.mode == changing && p.established:
-		return actions(kindSign, p.signStep(p.due.Signatures))
+		return actions(kindSign, p.steps.signStep(p.due.Signatures))
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (p *planner) rollsOutLast() bool { return p.established && len(p.rollouts) 
 // updatesLast also lets a removal that is refused leave the join blocks of healthy members as they are.
 func (p *planner) updatesLast() bool {
 	onlyShrinks := p.shrinksInventory() && !p.machines.startsMachines()
-	mayNeedRepair := len(p.unsettled(p.view, false)) > 0
+	mayNeedRepair := len(p.unsettled) > 0
 	return p.rollsOutLast() || (onlyShrinks && !mayNeedRepair)
 }
 
@@ -150,23 +150,23 @@ func (p *planner) backUp() []Action {
 // awaitRevival ends when the cluster serves. The next plan deals with the machines that are still missing.
 func (p *planner) awaitRevival() []Action {
 	hasActed := len(p.powerOn())+len(p.sign()) > 0 || p.replaces()
-	mayRevive := (hasActed || p.unsealer.hasWork(p.view)) && (p.replaces() || !p.view.AllAreEmpty())
+	mayRevive := (hasActed || p.hasShareWork) && (p.replaces() || !p.view.AllAreEmpty())
 	if p.blocked != nil && !mayRevive {
 		return nil
 	}
 	someAreLost := p.blocked != nil || len(p.Options.Replace) > 0
-	return actions(kindWait, p.awaitStep(func(v clusterdir.View) bool { return someAreLost || v.Serves() }))
+	return actions(kindWait, p.steps.awaitStep(func(v clusterdir.View) bool { return someAreLost || v.Serves() }))
 }
 
 func (p *planner) awaitMembers() []Action {
 	grows := p.machines.startsMachines()
-	canHelp := len(p.machines.PowerOn) > 0 || p.unsealer.hasWork(p.view) || len(p.unsettled(p.view, false)) > 0
-	isIncomplete := grows || canHelp || p.checkUnsealed(p.view) != nil
+	canHelp := len(p.machines.PowerOn) > 0 || p.hasShareWork || len(p.unsettled) > 0
+	isIncomplete := grows || canHelp || awaitsHolders(p.view) || p.view.CheckNoneIsHeld(p.Dir) != nil
 	switch {
 	case p.shrinksInventory() && isIncomplete:
-		return actions(kindWait, p.awaitAllStep())
+		return actions(kindWait, p.steps.awaitAllStep())
 	case grows, !p.established, canHelp && !p.changesAfterWait(): // A failing node must not hold up the rollout that repairs it.
-		return actions(kindWait, p.awaitStep(func(clusterdir.View) bool { return false }))
+		return actions(kindWait, p.steps.awaitStep(func(clusterdir.View) bool { return false }))
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (p *planner) signFirstCA() []Action {
 	if p.established {
 		return nil
 	}
-	return actions(kindSign, p.signAfterStartStep())
+	return actions(kindSign, p.steps.signAfterStartStep())
 }
 
 func (p *planner) backUpBeforeChange() []Action {
@@ -193,10 +193,13 @@ func (p *planner) backUpBeforeChange() []Action {
 
 // freshBackup returns nothing while no node can take one.
 func (p *planner) freshBackup() []Action {
-	if !p.established || p.isMoving(p.observedState) {
+	if !p.established || p.isMoving() {
 		return nil
 	}
 	return actions(kindBackup, backups.BeforeChange(p.Run))
 }
 
-func (p *planner) removeMachines() []Action { return p.untilNoticed(p.machines.Remove) }
+func (p *planner) removeMachines() []Action { return p.steps.untilNoticed(p.machines.Remove) }
+
+// keepImage comes last, because it may take a bake.
+func (p *planner) keepImage() []Action { return actions(kindKeepImage, p.keeping...) }

@@ -6,20 +6,29 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 )
 
 // plan is the work of one round.
 type plan struct {
-	actions  []Action
-	guard    *Guard
-	warnings []string
+	observation // from which the plan was made
+	actions     []Action
+	guard       *Guard
+	warnings    []string
 	// blocked says why the plan does not lead to the intended state. It may be nil.
 	blocked error
-	version version // from which the plan was made
-	changes string  // the text above the steps
-	// consumesOptions keeps the next round from replacing a machine again.
-	consumesOptions bool
-	isFirstStart    bool
+	changes string // the text above the steps
+	// stale and reverts are those of [parts].
+	stale   error
+	reverts bool
+	// image is the image that the nodes should run.
+	image          clusterdir.Image
+	contradictions derived.Differences
+	// uses keeps the next round from replacing a machine again, for example.
+	uses optionSet
+	// confirmsSeal means that the cluster serves with the directory's seal.
+	confirmsSeal bool
 	// createsAll means that no machine of the cluster exists yet.
 	createsAll bool
 	stepsDone  int // by the earlier plans of this run
@@ -32,6 +41,8 @@ func (p *plan) privilege() privilege {
 	}
 	return greatest
 }
+
+func (p *plan) isIdle() bool { return len(p.actions) == 0 && p.blocked == nil }
 
 func (p *plan) titles() []string {
 	var titles []string

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
@@ -21,73 +20,73 @@ var erase = Action{Step: clusterdir.Step{Title: "Erase", NeedsImage: true}, Kind
 	Destroys: &platform.Destruction{Reason: platform.Replace}}
 
 // A situation is a healthy cluster on a computer without the image, after some of these events.
-var events = map[string]func(*up, *observedState){
-	"new": func(_ *up, f *observedState) {
+var events = map[string]func(*up, *planner){
+	"new": func(_ *up, f *planner) {
 		f.record = clusterdir.Record{}
 		f.view = viewOf(silent, silent, silent)
 		f.backups = named("Rehearse")
 	},
-	"image": func(u *up, f *observedState) {
+	"image": func(u *up, f *planner) {
 		f.due.OtherImage = comparison.WithOtherImage(u.Run, f.view, clusterdir.Image{})
 		f.image.Changed = true
 	},
-	"adopted": func(u *up, f *observedState) {
-		u.Provider = threeNodes{adopted: true}
-		f.adopted = true
-	},
-	"old-server": func(_ *up, f *observedState) {
+	"adopted": func(u *up, _ *planner) { u.Provider = threeNodes{adopted: true} },
+	"old-server": func(_ *up, f *planner) {
 		f.view = viewOf("standby", "standby", "standby", silent)
 		f.view.Location.Nodes = f.view.Location.Nodes[:3]
 	},
-	"one-sealed": func(_ *up, f *observedState) { f.view = viewOf("sealed", silent, silent) },
-	"recovered": func(_ *up, f *observedState) {
+	"one-sealed": func(_ *up, f *planner) { f.view = viewOf("sealed", silent, silent) },
+	"recovered": func(_ *up, f *planner) {
 		f.view = viewOf("active", "sealed", "sealed")
 		before := []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b"}, {NodeID: "c"}}
 		f.view.Nodes[0].Status.Members = &operator.Members{Current: true, List: before[:1]}
 		f.view.Nodes[1].Status.Members = &operator.Members{List: before}
 		f.view.Nodes[2].Status.Members = &operator.Members{List: before}
 	},
-	"seal": func(u *up, f *observedState) {
+	"seal": func(u *up, f *planner) {
 		u.Provider = threeNodes{seal: "transit"}
 		f.record.Seal = "shamir"
 	},
-	"off": func(_ *up, f *observedState) {
+	"off": func(_ *up, f *planner) {
 		f.view = viewOf(silent, silent, silent)
 		f.machines.PowerOn = actions(kindPowerOn, named("Switch")...)
 	},
-	"silent":     func(_ *up, f *observedState) { f.view = viewOf(silent, silent, silent) },
-	"locked":     func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "locked") },
-	"all-locked": func(_ *up, f *observedState) { f.view = viewOf("locked", "locked", "locked") },
-	"held":       func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "held") },
-	"stranded":   func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "removed") },
-	"doomed":     func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.RefusesShares = true },
-	"replace-b":  func(u *up, _ *observedState) { u.Options.Replace = []string{"b"} },
-	"dead":       func(_ *up, f *observedState) { f.view = viewOf("active", "standby", silent) },
-	"unrecorded": func(_ *up, f *observedState) { f.record = clusterdir.Record{} },
-	"config":     func(_ *up, f *observedState) { f.due.OtherConfig = f.view.Nodes },
-	"grow": func(_ *up, f *observedState) {
+	"silent":     func(_ *up, f *planner) { f.view = viewOf(silent, silent, silent) },
+	"locked":     func(_ *up, f *planner) { f.view = viewOf("active", "standby", "locked") },
+	"all-locked": func(_ *up, f *planner) { f.view = viewOf("locked", "locked", "locked") },
+	"held":       func(_ *up, f *planner) { f.view = viewOf("active", "standby", "held") },
+	"stranded":   func(_ *up, f *planner) { f.view = viewOf("active", "standby", "removed") },
+	"doomed":     func(_ *up, f *planner) { f.view.Nodes[2].Status.Server.RefusesShares = true },
+	"replace-b":  func(u *up, _ *planner) { u.Options.Replace = []string{"b"} },
+	"dead":       func(_ *up, f *planner) { f.view = viewOf("active", "standby", silent) },
+	"unrecorded": func(_ *up, f *planner) { f.record = clusterdir.Record{} },
+	"config":     func(_ *up, f *planner) { f.due.OtherConfig = f.view.Nodes },
+	"grow": func(_ *up, f *planner) {
 		f.machines.Add = actions(kindCreate, clusterdir.Step{Title: "Install", NeedsImage: true})
 	},
-	"shrink":  func(_ *up, f *observedState) { f.machines.Remove = actions(kindDestroy, named("Remove")...) },
-	"sealed":  func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "sealed") },
-	"failing": func(_ *up, f *observedState) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
-	"stale":   func(_ *up, f *observedState) { f.stale = errors.New("outdated") },
-	"blocked": func(_ *up, f *observedState) { f.machines.Blocked = errors.New("no BMC") },
-	"repair": func(_ *up, f *observedState) {
+	"shrink":  func(_ *up, f *planner) { f.machines.Remove = actions(kindDestroy, named("Remove")...) },
+	"sealed":  func(_ *up, f *planner) { f.view = viewOf("active", "standby", "sealed") },
+	"failing": func(_ *up, f *planner) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
+	"stale":   func(_ *up, f *planner) { f.stale = errors.New("outdated") },
+	"blocked": func(_ *up, f *planner) { f.machines.Blocked = errors.New("no BMC") },
+	"repair": func(_ *up, f *planner) {
 		f.machines.Replace = []Action{erase}
 		f.machines.Repairs = true
 	},
-	"erase":     func(_ *up, f *observedState) { f.machines.Replace = []Action{erase} },
-	"unsigned":  func(_ *up, f *observedState) { f.view.Nodes[2].Status.Certificate = nil },
-	"replace-c": func(u *up, _ *observedState) { u.Options.Replace = []string{"c"} },
-	"overdue":   func(_ *up, f *observedState) { f.backups = named("Copy") },
-	"joining":   func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
-	"unlisted": func(_ *up, f *observedState) {
+	"erase":     func(_ *up, f *planner) { f.machines.Replace = []Action{erase} },
+	"unsigned":  func(_ *up, f *planner) { f.view.Nodes[2].Status.Certificate = nil },
+	"replace-c": func(u *up, _ *planner) { u.Options.Replace = []string{"c"} },
+	"overdue":   func(_ *up, f *planner) { f.backups = named("Copy") },
+	"joining":   func(_ *up, f *planner) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
+	"unlisted": func(_ *up, f *planner) {
 		f.view.Nodes[0].Status.Members = &operator.Members{Current: true,
 			List: []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b", Voter: true}, {NodeID: "c"}}}
 	},
-	"restore": func(_ *up, f *observedState) { f.restore = named("Restore") },
-	"cloud": func(_ *up, f *observedState) {
+	"restore": func(_ *up, f *planner) {
+		f.restore = named("Restore")
+		f.isRestore = true
+	},
+	"cloud": func(_ *up, f *planner) {
 		f.machines.Group = &platform.Group{}
 	},
 }
@@ -169,9 +168,10 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"adopted image":                      "Bake Take Upgrade",
 	} {
 		u := newUp(t, "alice")
-		f := observedState{view: viewOf("active", "standby", "standby"), record: clusterdir.Record{ClusterID: "id"}, image: bake.Work{Steps: named("Bake")}}
+		f := u.plannerFor(viewOf("active", "standby", "standby"))
+		f.image.Steps = named("Bake")
 		for event := range strings.FieldsSeq(situation) {
-			events[event](u, &f)
+			events[event](u, f)
 		}
 		u.unsealer.view = f.view
 		p := u.plan(f)
@@ -252,7 +252,7 @@ func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
 
 func TestDirectoryThatIsEditedDuringTheQuestionIsNotApplied(t *testing.T) {
 	u := newUp(t, "alice")
-	p := &plan{version: must.Get(u.readVersion())}
+	p := &plan{observation: observation{version: must.Get(u.readVersion())}}
 	u.write(t, "rack.hcl", "second")
 	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
 }
@@ -276,8 +276,8 @@ func TestNoNodeCountsAsAVoterWhileNobodyHasTheListOfMembers(t *testing.T) {
 
 func TestPlanSaysWhyItWaitsForAClusterThatServes(t *testing.T) {
 	u := newUp(t, "alice")
-	f := observedState{view: viewOf("active", "standby", "standby"), record: clusterdir.Record{ClusterID: "id"}}
-	events["joining"](u, &f)
+	f := u.plannerFor(viewOf("active", "standby", "standby"))
+	events["joining"](u, f)
 	const want = "c: the node has joined, and has no vote yet"
 	if got := strings.Join(u.plan(f).shown().Warnings, "\n"); got != want {
 		t.Errorf("got the warnings %q, want %q", got, want)
@@ -296,7 +296,7 @@ func TestUpgradeIsRetriedOnlyWhenTheBusyNodeIsBack(t *testing.T) {
 
 func TestPlanNamesTheUnreachableMemberThatHoldsUpAReplacement(t *testing.T) {
 	u := newUp(t, "alice")
-	f := observedState{view: viewOf("active", "standby", silent), record: clusterdir.Record{ClusterID: "id"}}
+	f := u.plannerFor(viewOf("active", "standby", silent))
 	f.machines.Replace = []Action{{Kind: kindDestroy, Destroys: &platform.Destruction{Machine: platform.Machine{Name: "b", Address: "b"}}}}
 	if got := strings.Join(u.plan(f).warnings, "\n"); !strings.Contains(got, "removal of b is refused if the cluster cannot reach c") {
 		t.Errorf("the warnings are %q", got)
@@ -316,7 +316,10 @@ func TestDryRunDoesNotCountCopiesForThisComputer(t *testing.T) {
 	} {
 		u := newUp(t, "alice")
 		u.DryRun = test.dryRun
-		p := u.plan(observedState{view: viewOf("active", "standby", "standby"), backups: test.backups, keeping: []clusterdir.Step{copyHere}})
+		f := u.plannerFor(viewOf("active", "standby", "standby"))
+		f.backups = test.backups
+		f.keeping = []clusterdir.Step{copyHere}
+		p := u.plan(f)
 		u.excuseMissingCopies(p)
 		if len(p.actions) != test.want {
 			t.Errorf("%s: the steps are %q", name, p.titles())

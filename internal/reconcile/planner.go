@@ -2,45 +2,68 @@ package reconcile
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
-// planner turns what was observed into a plan. It asks nobody.
+// planner makes one plan from an observation and a comparison. It changes nothing but its own fields.
 type planner struct {
-	*up
-	observedState
+	*clusterdir.Run
+	observation
+	due     comparison.Result
+	earlier runState // of the previous rounds
+	steps   executor
+	parts
+
 	mode              mode
 	blocked           error
 	established       bool
 	rollouts, reloads []Action
 }
 
+// executor is [up], as far as the planner knows it. None of this runs before the plan is carried out.
+type executor interface {
+	awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step
+	awaitAllStep() clusterdir.Step
+	awaitOthersStep(someAreBooting bool) clusterdir.Step
+	untilNoticed(removals []Action) []Action
+	signStep(sentences []string) clusterdir.Step
+	signAfterStartStep() clusterdir.Step
+
+	syncShares(context.Context) error
+	runLockOut(ctx context.Context, sendsCAs bool) error
+	upgrade(context.Context) error
+	reload(context.Context) error
+	replaceMachines(context.Context, func(context.Context) (rollout.Replacement, error)) error
+}
+
 // plan chooses the mode, and goes through the [phases].
-func (u *up) plan(f observedState) *plan {
-	f.stale = errors.Join(f.stale, u.checkSeal(f.record), f.view.CheckOwnClock())
-	p := &planner{up: u, observedState: f, established: f.view.IsEstablished()}
-	p.rollouts, p.reloads = u.renewals(f)
-	blocked := errors.Join(f.losesShares, f.machines.Blocked, p.checkNodes())
-	torn := f.view.Tear().CheckStop()
+func (p *planner) plan() *plan {
+	p.established = p.view.IsEstablished()
+	p.stale = errors.Join(p.stale, p.checkSeal(), p.view.CheckOwnClock())
+	p.rollouts, p.reloads = p.renewals()
+	blocked := errors.Join(p.losesShares, p.machines.Blocked, p.checkNodes())
+	torn := p.view.Tear().CheckStop()
 	switch {
-	case f.replacesKeys && cmp.Or(f.stale, f.losesShares, torn) == nil:
+	case p.replacesKeys && cmp.Or(p.stale, p.losesShares, torn) == nil:
 		return p.planIn(replacingKeys, nil)
-	case len(f.restore) > 0 && blocked != nil:
-		return &plan{blocked: blocked}
-	case len(f.restore) > 0:
+	case len(p.restore) > 0 && blocked != nil:
+		return &plan{observation: p.observation, blocked: blocked}
+	case len(p.restore) > 0:
 		return p.planIn(restoring, nil)
 	case torn != nil:
 		return p.planIn(frozen, torn)
-	case f.isDown(), blocked != nil:
-		return p.planIn(reviving, errors.Join(f.stale, blocked))
+	case p.isDown(), blocked != nil:
+		return p.planIn(reviving, errors.Join(p.stale, blocked))
 	}
 	change := p.planIn(changing, nil)
-	if change.privilege() == apply && f.stale != nil {
-		return p.planIn(reviving, f.stale)
+	if change.privilege() == apply && p.stale != nil {
+		return p.planIn(reviving, p.stale)
 	}
 	return change
 }
@@ -58,12 +81,23 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 	if !needsImage && !p.image.Changed {
 		all = slices.DeleteFunc(all, func(a Action) bool { return a.Kind == kindBake })
 	}
-	made := &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, version: p.version,
-		consumesOptions: m == changing || m == restoring || p.replaces(), isFirstStart: p.isFirstStart(), stepsDone: len(p.done)}
+	made := &plan{observation: p.observation, actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked,
+		stale: p.stale, image: p.image.Image, contradictions: p.due.Contradictions, uses: p.usedOptions(), reverts: p.reverts,
+		confirmsSeal: p.confirmsSeal(), stepsDone: len(p.earlier.done)}
 	hasMachines := len(p.machines.PowerOn) > 0 || slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
-	made.createsAll = made.isFirstStart && p.machines.startsMachines() && !hasMachines
+	made.createsAll = p.isFirstStart() && p.machines.startsMachines() && !hasMachines
 	made.changes = p.describeChanges(made.privilege() == apply)
 	return made
+}
+
+// isDown reports whether there is a cluster, but no node serves.
+func (p *planner) isDown() bool {
+	if p.joinsFirst() && p.machines.startsMachines() {
+		return false // The old servers serve, and a sealed node only waits to join them.
+	}
+	onlySwitchedOff := len(p.machines.PowerOn) > 0 && !p.machines.startsMachines()
+	exists := p.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(p.view.Nodes, waitsWithData)
+	return exists && !p.view.Serves()
 }
 
 // checkNodes returns an error for each node that answers, but needs a replacement or its recovery key.

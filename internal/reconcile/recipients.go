@@ -43,10 +43,10 @@ const newRecipientsHeading = "These keys get secrets, or these CAs are trusted, 
 
 // knownRecipients returns nil if nothing vouches for any. A cluster's history lacks the CAs among the credentials,
 // because their files need not be on every computer.
-func (u *up) knownRecipients() (known revision.Settings, reassurance string) {
-	own := u.readAppliedRecipients()
-	if u.lease != nil {
-		if finished := u.history().Finished; finished != nil {
+func (o observation) knownRecipients() (known revision.Settings, reassurance string) {
+	own := o.applied
+	if o.lock != nil {
+		if finished := o.history().Finished; finished != nil {
 			return finished.WithCredentialsOf(own.Recipients), ""
 		}
 	}
@@ -55,9 +55,9 @@ func (u *up) knownRecipients() (known revision.Settings, reassurance string) {
 }
 
 // reportNewRecipients precedes the record of a version that needed no step, because no later plan calls its keys new.
-func (u *up) reportNewRecipients(f observedState) {
-	known, _ := u.knownRecipients()
-	added := f.Recipients.Since(known).Added()
+func (u *up) reportNewRecipients(seen observation) {
+	known, _ := seen.knownRecipients()
+	added := seen.Recipients.Since(known).Added()
 	if u.confirmed != nil {
 		added = added.Without(u.confirmed.Recipients.Since(known))
 	}
@@ -67,11 +67,11 @@ func (u *up) reportNewRecipients(f observedState) {
 }
 
 // readAppliedRecipients returns none if the file is missing or damaged, so that the plan lists all keys.
-func (u *up) readAppliedRecipients() appliedRecipients {
-	if u.OwnFile == nil {
+func (o *observer) readAppliedRecipients() appliedRecipients {
+	if o.OwnFile == nil {
 		return appliedRecipients{}
 	}
-	path, err := u.OwnFile(appliedRecipientsFile)
+	path, err := o.OwnFile(appliedRecipientsFile)
 	if err != nil {
 		return appliedRecipients{}
 	}

@@ -36,7 +36,9 @@ func TestPlanShowsEachKeyThatOnlyTheDirectoryVouchesFor(t *testing.T) {
 			u.lease = must.Get(newLease(t.Context(), quorumtest.New("a"), nil))
 			u.lease.key.Value.History = string(must.Get(revision.Format.Encode(history, nil)))
 		}
-		p := &planner{up: u, mode: changing, established: true}
+		p := u.plannerFor(clusterdir.View{})
+		p.mode = changing
+		p.established = true
 		p.Copy = revision.Copy{Settings: c.now, Recipients: c.now}
 		p.record = clusterdir.Record{ClusterID: "id", Settings: c.now} // Whoever adds a key can edit this too.
 		text := p.describeChanges(true)
@@ -51,14 +53,14 @@ func TestPlanShowsEachKeyThatOnlyTheDirectoryVouchesFor(t *testing.T) {
 func TestMissingDecryptionKeyStopsOnlyAFirstStart(t *testing.T) {
 	u := newUp(t, "alice")
 	u.write(t, clusterdir.RecoveryKey, "key")
-	requireError(t, u.checkDecryptionKeys(&observedState{}), clusterdir.BackupKey)
+	requireError(t, (&planner{Run: u.Run}).checkDecryptionKeys(), clusterdir.BackupKey)
 
-	started := observedState{record: clusterdir.Record{ClusterID: "id"}}
-	must.NoError(t, u.checkDecryptionKeys(&started))
+	started := u.plannerFor(clusterdir.View{})
+	must.NoError(t, started.checkDecryptionKeys())
 	if !strings.Contains(strings.Join(started.machines.Warnings, ""), clusterdir.BackupKey) {
 		t.Errorf("the warnings are %q", started.machines.Warnings)
 	}
 
 	u.write(t, clusterdir.BackupKey, "key")
-	must.NoError(t, u.checkDecryptionKeys(&observedState{}))
+	must.NoError(t, (&planner{Run: u.Run}).checkDecryptionKeys())
 }

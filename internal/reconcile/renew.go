@@ -13,31 +13,31 @@ import (
 // This file plans the steps for the running nodes that lack the directory's image or node.hcl.
 
 // renewals returns at most one action of each kind.
-func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
-	otherImage := f.due.OtherImage
-	if group := f.machines.Group; group != nil {
-		outdated := slices.Concat(otherImage, f.due.OtherConfig)
+func (p *planner) renewals() (rollouts, reloads []Action) {
+	otherImage := p.due.OtherImage
+	if group := p.machines.Group; group != nil {
+		outdated := slices.Concat(otherImage, p.due.OtherConfig)
 		if group.ConfigMayChange {
-			outdated = f.view.Nodes
+			outdated = p.view.Nodes
 		}
-		if len(outdated) == 0 || !f.view.IsEstablished() {
+		if len(outdated) == 0 || !p.view.IsEstablished() {
 			return nil, nil
 		}
 		step := clusterdir.Step{Title: "Replace each machine that has another image or node.hcl, one at a time.", NeedsImage: true,
-			Do: func(ctx context.Context) error { return u.replaceMachines(ctx, group.Rollout) }}
+			Do: func(ctx context.Context) error { return p.steps.replaceMachines(ctx, group.Rollout) }}
 		return []Action{{Step: step, Kind: kindRollout, Stops: clusterdir.Names(outdated)}}, nil
 	}
 	if len(otherImage) > 0 {
 		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", clusterdir.List(otherImage)),
-			NeedsImage: true, Do: u.upgrade}
+			NeedsImage: true, Do: p.steps.upgrade}
 		rollouts = append(rollouts, Action{Step: step, Kind: kindRollout, Stops: clusterdir.Names(otherImage)})
 	}
-	if len(f.due.OtherConfig) > 0 {
-		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", clusterdir.List(f.due.OtherConfig)), Do: u.reload}
-		if u.finishesRestore(f) {
-			step.Title = fmt.Sprintf("Give %s the directory's node.hcl, in place of the one for the restore.", clusterdir.List(f.due.OtherConfig))
+	if len(p.due.OtherConfig) > 0 {
+		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", clusterdir.List(p.due.OtherConfig)), Do: p.steps.reload}
+		if p.finishesRestore() {
+			step.Title = fmt.Sprintf("Give %s the directory's node.hcl, in place of the one for the restore.", clusterdir.List(p.due.OtherConfig))
 		}
-		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(f.due.OtherConfig)})
+		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(p.due.OtherConfig)})
 	}
 	return rollouts, reloads
 }
@@ -48,11 +48,11 @@ func (u *up) cannotSpareNode(v clusterdir.View) bool {
 }
 
 // unsealThemselves reports whether all nodes do so now, and with the image of the directory.
-func (u *up) unsealThemselves(v clusterdir.View) bool {
+func (p *planner) unsealThemselves(v clusterdir.View) bool {
 	isReady := func(n clusterdir.Node) bool { return n.Answers() && n.Status.SelfUnseal.IsReady() }
 	if len(v.Select(isReady)) < len(v.Nodes) {
 		return false
 	}
-	next, err := bake.Expected(u.Dir)
+	next, err := bake.Expected(p.Dir)
 	return err == nil && next.Parameters[baseline.SelfUnseal] == "tpm"
 }

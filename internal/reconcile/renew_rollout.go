@@ -34,7 +34,7 @@ func (u *up) upgrade(ctx context.Context) error {
 	request := nodeops.Upgrade{Image: image}
 
 	// A rollout needs a token, a quorum without each node, and the report of each member's agent.
-	canRollOut := v.IsEstablished() && !u.cannotSpareNode(v) && !u.hasOldServers(v) && !u.hidesReports(v)
+	canRollOut := v.IsEstablished() && !u.cannotSpareNode(v) && !hasOldServers(u.Run, v) && !u.hidesReports(v)
 	if !canRollOut {
 		return u.upgradeNodes(ctx, request)
 	}

@@ -33,11 +33,11 @@ func (p *planner) backUpAndReplaceWorking() []Action {
 	if !p.replaces() || !p.replacesWorkingMember() {
 		return nil
 	}
-	if len(p.machines.Add) == 0 && len(p.absentees(p.view)) == 0 {
+	if len(p.machines.Add) == 0 && len(absentees(p.Run, p.view)) == 0 {
 		return p.replacement()
 	}
 	someAreBooting := len(p.machines.PowerOn) > 0
-	return append(actions(kindWait, p.awaitOthersStep(someAreBooting)), p.replacement()...)
+	return append(actions(kindWait, p.steps.awaitOthersStep(someAreBooting)), p.replacement()...)
 }
 
 // replacement begins with a backup, unless an earlier run has destroyed the machine.
@@ -50,8 +50,8 @@ func (p *planner) replacement() []Action {
 
 // absentees returns the nodes that stay, and do not keep the data now. A member that only fails its verification keeps it,
 // and may be the next one to be replaced.
-func (u *up) absentees(v clusterdir.View) []clusterdir.Node {
-	return v.Select(func(n clusterdir.Node) bool { return comparison.Stays(u.Run, v, n) && !isFullMember(v, n) })
+func absentees(r *clusterdir.Run, v clusterdir.View) []clusterdir.Node {
+	return v.Select(func(n clusterdir.Node) bool { return comparison.Stays(r, v, n) && !isFullMember(v, n) })
 }
 
 // awaitOthersStep precedes the replacement of a working member. It does not wait for a broken machine, for which the
@@ -59,7 +59,7 @@ func (u *up) absentees(v clusterdir.View) []clusterdir.Node {
 func (u *up) awaitOthersStep(someAreBooting bool) clusterdir.Step {
 	reasonsToWait := func(v clusterdir.View) []string {
 		var reasons []string
-		for _, n := range u.absentees(v) {
+		for _, n := range absentees(u.Run, v) {
 			needsOtherHolders := n.IsSealedOnPurpose() || n.AwaitsHolders() && !u.unsealer.owesShare(n)
 			mayBeDead := !n.Answers() && !someAreBooting
 			isBroken := mayBeDead || n.IsLocked() || v.IsFalselyRemoved(n) || v.IsLeftOut(n)
@@ -74,7 +74,7 @@ func (u *up) awaitOthersStep(someAreBooting bool) clusterdir.Step {
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(u.absentees(v), clusterdir.Node.AwaitsHolders) {
+		if slices.ContainsFunc(absentees(u.Run, v), clusterdir.Node.AwaitsHolders) {
 			return u.waitForHolders(v)
 		}
 		return nil

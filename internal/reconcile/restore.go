@@ -25,15 +25,14 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 	if u.mayWrite() {
 		err = backups.ContinueRestore(u.Run)
 	}
-	u.Options.Restore = ""
-	u.Options.Replace = nil
+	u.use(machineOptions)
 	return nil, err
 }
 
 // finishesRestore reports whether one node still has the node.hcl with which it was started for a restore.
-func (u *up) finishesRestore(f observedState) bool {
-	followsRestore := u.restores || f.record.Restore != (clusterdir.Restore{})
-	return followsRestore && len(f.due.OtherConfig) == 1
+func (p *planner) finishesRestore() bool {
+	followsRestore := p.earlier.restores || p.record.Restore != (clusterdir.Restore{})
+	return followsRestore && len(p.due.OtherConfig) == 1
 }
 
 // checkNotRestoring removes the progress that is left if another copy of the directory has finished the restore.

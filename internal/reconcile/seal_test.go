@@ -4,9 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
-	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -15,20 +13,28 @@ func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
 	u.lease = must.Get(newLease(t.Context(), quorumtest.New("a"), nil))
 	u.Provider = threeNodes{seal: "transit"}
 	v := viewOf("active", "standby", "standby")
-	for _, f := range []observedState{
-		{view: v, due: comparison.Result{OtherConfig: v.Nodes[:1]}},
-		{view: v, machines: MachinePlan{Add: actions(kindCreate, named("Install")...)}},
-		{view: v, machines: MachinePlan{Group: &platform.Group{ConfigMayChange: true}}},
-		{view: viewOf(silent, silent, silent)},
-	} {
+	planAfter := func(change func(*planner)) *plan {
+		f := u.plannerFor(v)
 		f.record.Seal = "shamir"
-		must.NoError(t, u.recordSeal(&f))
 		f.machines.Prepare = actions(kindProvision, named("Apply")...)
-		requireError(t, u.plan(f).blocked, "imagebuild help change-seal")
+		change(f)
+		p := u.plan(f)
+		must.NoError(t, u.keepFindings(p))
+		return p
 	}
-	f := observedState{view: v, record: clusterdir.Record{Seal: "shamir"}}
-	must.NoError(t, u.recordSeal(&f))
-	if stored := must.Get(u.Dir.Record()).Seal; stored != "transit" || f.record.Seal != stored {
-		t.Errorf("the file has the seal %q, and the plan gets %q", stored, f.record.Seal)
+	for _, change := range []func(*planner){
+		func(f *planner) { f.due.OtherConfig = v.Nodes[:1] },
+		func(f *planner) { f.machines.Add = actions(kindCreate, named("Install")...) },
+		func(f *planner) { f.machines.Group = &platform.Group{ConfigMayChange: true} },
+		func(f *planner) { f.view = viewOf(silent, silent, silent) },
+	} {
+		requireError(t, planAfter(change).blocked, "imagebuild help change-seal")
+	}
+	if stored := must.Get(u.Dir.Record()).Seal; stored != "" {
+		t.Errorf("the file has the seal %q already", stored)
+	}
+	must.NoError(t, planAfter(func(*planner) {}).blocked)
+	if stored := must.Get(u.Dir.Record()).Seal; stored != "transit" {
+		t.Errorf("the file has the seal %q", stored)
 	}
 }

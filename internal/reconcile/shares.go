@@ -9,28 +9,31 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
-// compareShares follows the plan for the keys, which it may cut down.
-func (u *up) compareShares(ctx context.Context, f *observedState) error {
-	state, title := u.unsealer.loadShares(ctx, f.view)
-	if title != "" && len(u.done) == 0 { // A run that has done anything copies the shares at its end.
-		f.shares = []clusterdir.Step{{Title: title, Do: u.unsealer.syncShares}}
+// planPeople leaves out the changes of people that would lose key shares.
+func (p *planner) planPeople() error {
+	if p.due.Failed.Keys != nil {
+		return p.due.Failed.Keys
 	}
-	refusal, err := state.CheckKeyChange()
+	p.keys = p.due.Keys
+	refusal, err := p.shares.CheckKeyChange()
 	if err != nil || refusal.Err == nil {
 		return err
 	}
-	f.losesShares = refusal.Err
-	f.keys, err = keys.PlanGrants(u.Run, refusal.Admitted)
+	p.losesShares = refusal.Err
+	p.keys, err = keys.PlanGrants(p.Run, refusal.Admitted)
 	return err
 }
 
 // keepShares leaves a copy alone that must be pulled first, because new files would be in the way.
 func (p *planner) keepShares() []Action {
-	if p.stale != nil && p.mode != changing {
+	copiesAtEnd := len(p.earlier.done) > 0 // See [up.finishShares].
+	if p.shareCopies == "" || copiesAtEnd || (p.stale != nil && p.mode != changing) {
 		return nil
 	}
-	return actions(kindShares, p.shares...)
+	return actions(kindShares, clusterdir.Step{Title: p.shareCopies, Do: p.steps.syncShares})
 }
+
+func (u *up) syncShares(ctx context.Context) error { return u.unsealer.syncShares(ctx) }
 
 // finishShares reaches the machines that the run has started, and records what holders have proven meanwhile.
 func (u *up) finishShares(ctx context.Context, v clusterdir.View) (*shares.State, error) {

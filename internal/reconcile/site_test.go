@@ -38,9 +38,22 @@ func (p person) Person() (string, operator.Role) { return p.name, p.role }
 func newUp(t *testing.T, name string) *up {
 	r := &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Provider: threeNodes{}, Access: person{name: name, role: operator.Admin},
 		Image: clusterdir.Image{RootHash: "current"}, Say: func(string) {}}
-	u := &up{Run: r, unsealer: newBackgroundUnsealer(r), abort: func(error) {}}
+	u := &up{observer: newObserver(r), abort: func(error) {}}
 	u.write(t, "rack.hcl", "first")
 	return u
+}
+
+// plannerFor returns the planner for a recorded cluster that needs nothing so far.
+func (u *up) plannerFor(v clusterdir.View) *planner {
+	seen := observation{view: v, record: clusterdir.Record{ClusterID: "id"}, lock: u.readLock(), applied: u.readAppliedRecipients()}
+	return &planner{Run: u.Run, observation: seen, earlier: u.runState, steps: u}
+}
+
+// plan first observes what follows from the view, which a test may have changed.
+func (u *up) plan(p *planner) *plan {
+	p.unsettled = u.unsettled(p.view, false)
+	p.hasShareWork = u.unsealer.hasWork(p.view)
+	return p.plan()
 }
 
 func (u *up) write(t *testing.T, name, content string) {

@@ -19,7 +19,7 @@ func (u *up) tryStores(ctx context.Context, p *plan) error {
 	}
 	u.triedStores = true
 	trial, err := stores.Try(ctx, u.Run, !u.DryRun)
-	startsCluster := p.isFirstStart && p.has(kindCreate)
+	startsCluster := p.isFirstStart() && p.has(kindCreate)
 	if startsCluster {
 		p.warnings = append(p.warnings, trial.Doubts...)
 	}
@@ -34,7 +34,7 @@ func (u *up) tryStores(ctx context.Context, p *plan) error {
 
 // dependsOnStores includes the wait for a first start that an earlier run has begun.
 func (p *plan) dependsOnStores() bool {
-	return p.has(kindCreate) || p.has(kindReload) || p.isFirstStart && p.has(kindWait)
+	return p.has(kindCreate) || p.has(kindReload) || p.isFirstStart() && p.has(kindWait)
 }
 
 func (p *plan) has(kind Kind) bool {

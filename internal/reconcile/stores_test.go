@@ -68,9 +68,9 @@ func approveWithStore(t *testing.T, situation, sink string, change func(*up)) st
 	u.write(t, clusterdir.ClusterCA, string(certtest.NewCA(t, certtest.Today()).PEM))
 	u.write(t, "keys/id.age", "")
 	u.write(t, "keys/key.age", "")
-	f := observedState{view: viewOf("active", "standby", "standby"), record: clusterdir.Record{ClusterID: "id"}}
+	f := u.plannerFor(viewOf("active", "standby", "standby"))
 	for event := range strings.FieldsSeq(situation) {
-		events[event](u, &f)
+		events[event](u, f)
 	}
 	var result string
 	u.Confirm = func(p commandline.Plan) error {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
@@ -13,10 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
-// Approval are those of one run.
+// Approval says whether a run may carry out its plans.
 type Approval struct {
+	// DryRun means that the run only shows its first plan.
 	DryRun bool
 	// Confirm shows a plan, and returns nil if it may be carried out.
 	Confirm func(commandline.Plan) error
@@ -31,13 +32,21 @@ type Outcome struct {
 	Waits bool
 }
 
-// up is one run.
+// up is one run. It has an [observer] look and a [planner] decide, and carries the plans out. Only it writes anything.
 type up struct {
-	*clusterdir.Run
+	*observer
 	Approval
-	unsealer *backgroundUnsealer
-	lease    *lease   // nil until the cluster serves, and for people who cannot log in
-	done     []string // the titles of the steps
+	runState
+	// abort ends the run, when another one has taken the cluster's lock.
+	abort context.CancelCauseFunc
+}
+
+// runState is what a run has done so far. A planner gets a copy.
+type runState struct {
+	done []string // the titles of the steps
+	used optionSet
+	// reverts means that this run has found the directory to undo a change on purpose.
+	reverts bool
 	// mayHaveReplaced means that the same command line could erase a machine for a second time.
 	mayHaveReplaced bool
 	// confirmed is the directory as the last plan that has shown its changes, or applied it, has found it. It may be nil.
@@ -47,18 +56,14 @@ type up struct {
 	// replaced are the machines whose successors this run has started.
 	replaced []string
 	// restores means that this run has found a restore to do or to finish.
-	restores            bool
-	reportedFaults      sync.Map // by [faultKey], or by the text of a launch's failure
-	reportedUnreachable sync.Map // by the node's name
-	// triedToKeepImage means that the phase keepImage has run.
+	restores bool
+	// triedToKeepImage ends the attempts, because a failure of that step does not end the run.
 	triedToKeepImage bool
 	triedStores      bool
-	// differences are those of the last round.
-	differences derived.Differences
+	// contradictions are those of the last plan.
+	contradictions derived.Differences
 	// lockOutFailure ends the run after its other steps.
 	lockOutFailure error
-	// abort ends the run, when another one has taken the cluster's lock.
-	abort context.CancelCauseFunc
 }
 
 // maxRounds is enough to replace keys, to revive a cluster, to change it, to tidy up after a first start, and to look again.
@@ -83,7 +88,7 @@ func withRun[T any](ctx context.Context, r *clusterdir.Run, o Approval, do func(
 	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
-	u := &up{Run: r, Approval: o, unsealer: newBackgroundUnsealer(r), abort: abort}
+	u := &up{observer: newObserver(r.With(r.Options)), Approval: o, abort: abort}
 	defer u.unsealer.close()
 	defer u.closeLease()
 	return do(u, ctx)
@@ -112,14 +117,13 @@ func (u *up) rounds(ctx context.Context) error {
 	var previous []string
 	for range maxRounds {
 		u.Progress.Begin("", "Comparing the cluster with its directory.")
-		f, err := u.observe(ctx)
+		p, err := u.nextPlan(ctx)
 		if err != nil {
 			return err
 		}
-		if err := u.recordSeal(&f); err != nil {
+		if err := u.keepFindings(p); err != nil {
 			return err
 		}
-		p := u.plan(f)
 		u.excuseMissingCopies(p)
 		if len(p.actions) == 0 && p.blocked != nil {
 			return p.blocked
@@ -128,7 +132,7 @@ func (u *up) rounds(ctx context.Context) error {
 			if err := u.updateDerivedFiles(p); err != nil {
 				return err
 			}
-			return u.recordUnchanged(ctx, f)
+			return u.recordUnchanged(ctx, p)
 		}
 		repeatsChange := p.privilege() > readOnly && slices.Equal(p.titles(), previous)
 		if repeatsChange {
@@ -141,9 +145,57 @@ func (u *up) rounds(ctx context.Context) error {
 		if err := u.carryOut(ctx, p); err != nil {
 			return err
 		}
+		u.use(p.uses)
 	}
 	return hints.With(fmt.Errorf("all steps have succeeded, but this one is due again: %s", previous[0]),
 		u.Dir.Command("status")+" shows the cluster")
+}
+
+// nextPlan observes, compares and plans. Before that, it catches up on what other runs have left: keys, recoveries and a restore.
+func (u *up) nextPlan(ctx context.Context) (*plan, error) {
+	digest, err := digestOf(u.Dir)
+	if err != nil {
+		return nil, err
+	}
+	v, err := u.lookWithAllKeys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkNames(u.Run, v); err != nil {
+		return nil, err
+	}
+	if u.mayWrite() {
+		if err := u.Dir.RecordRecoveries(v.Recoveries); err != nil {
+			return nil, err
+		}
+	}
+	restore, err := u.restoreSteps(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	return u.planAfterLease(ctx, v, digest, u.unsealer.observe, func(v clusterdir.View) (*plan, error) {
+		seen, err := u.observe(ctx, v, digest)
+		if err != nil {
+			return nil, err
+		}
+		due := comparison.Of(ctx, u.Run, v)
+		for _, doubt := range due.Doubts {
+			u.SayOnce("warning: " + hints.Render(doubt))
+		}
+		p := &planner{Run: u.Run, observation: seen, due: due, earlier: u.runState, steps: u, parts: parts{restore: restore}}
+		if err := p.planParts(ctx); err != nil {
+			return nil, err
+		}
+		return p.plan(), nil
+	})
+}
+
+// keepFindings keeps what a plan has found out, whether or not it is carried out.
+func (u *up) keepFindings(p *plan) error {
+	u.Image = p.image
+	u.reverts = p.reverts
+	u.contradictions = p.contradictions
+	return u.recordSeal(p)
 }
 
 // excuseMissingCopies keeps the dry run of a fresh clone, as in CI, from reporting steps for a cluster that needs none.
@@ -206,7 +258,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	if err := u.updateDerivedFiles(p); err != nil {
 		return err
 	}
-	replaces := p.consumesOptions && len(u.Options.Replace) > 0 && u.Options.Restore == ""
+	replaces := p.uses&machineOptions != 0 && len(u.Options.Replace) > 0 && u.Options.Restore == ""
 	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun
 	if p.createsAll {
 		u.unsealer.expectEmptyNodes()
@@ -226,9 +278,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 			u.replaced = u.Options.Replace
 		}
 	}
-	if p.consumesOptions {
-		u.Options = clusterdir.Options{Timeout: u.Options.Timeout, AllowOutdated: u.Options.AllowOutdated, NoBackup: u.Options.NoBackup}
-	}
+	u.triedToKeepImage = u.triedToKeepImage || p.has(kindKeepImage)
 	return nil
 }
 

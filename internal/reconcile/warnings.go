@@ -22,7 +22,7 @@ func (p *planner) warnings(all []Action) []string {
 	case p.mode == reviving && p.isDown():
 		warnings = append(warnings, "No node serves. If the directory has changes, up asks again when the cluster is back.")
 	case p.mode == changing && p.startsNothing():
-		warnings = append(warnings, p.unsettled(p.view, false)...)
+		warnings = append(warnings, p.unsettled...)
 	}
 	if p.established {
 		warnings = append(warnings, p.lossWarnings(all)...)

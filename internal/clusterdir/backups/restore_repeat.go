@@ -101,6 +101,5 @@ func (s *restorer) runsOnRestoreMachine(ctx context.Context, v clusterdir.View) 
 		wanted, err := s.Provider.NodeConfig(ctx, r, n)
 		return err == nil && node.Digest(wanted) == n.Status.ConfigDigest
 	}
-	ordinary := &clusterdir.Run{Dir: s.Dir, Provider: s.Provider, Access: s.Access, Say: s.Say}
-	return hasConfigOf(s.Run) && !hasConfigOf(ordinary)
+	return hasConfigOf(s.Run) && !hasConfigOf(s.With(clusterdir.Options{}))
 }

@@ -192,8 +192,9 @@ func viewOf(running ...clusterdir.Image) clusterdir.View {
 // plan takes the images that the nodes run.
 func (c *computer) plan(running ...clusterdir.Image) Work {
 	c.t.Helper()
-	work, err := Plan(c.t.Context(), &c.Run, viewOf(running...))
+	work, err := Plan(c.t.Context(), &c.Run, viewOf(running...), false)
 	must.NoError(c.t, err)
+	c.Image = work.Image
 	return work
 }
 

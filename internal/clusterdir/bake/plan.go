@@ -25,6 +25,8 @@ const differentDir = clusterdir.OutDir + "/image-different"
 
 // Work is what is missing for [clusterdir.ImageDir] to contain the image that the directory describes.
 type Work struct {
+	// Image is the image that the nodes should run. The steps require it in [clusterdir.Run.Image], and complete it there.
+	Image clusterdir.Image
 	// Changed means that the steps make a new image. Otherwise they only bring the cluster's image to this computer.
 	Changed bool
 	Steps   []clusterdir.Step
@@ -36,15 +38,17 @@ type baker struct {
 	run    *clusterdir.Run
 	view   clusterdir.View
 	fixes  fixes
+	// mayGoBack allows a template from before the image that the nodes run.
+	mayGoBack bool
 	// moved are the places of the programs that this computer lacks at the template's paths, by those paths.
 	moved map[string]string
 	// untested is the release of the server about which this bake has warned.
 	untested string
 }
 
-// Plan compares the directory with the record and the nodes, and sets the run's image. It changes nothing in the
-// directory. Unless an update is wished, it needs no tool, and works without a key or a network.
-func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, error) {
+// Plan compares the directory with the record and the nodes. It changes nothing. Unless an update is wished, it needs no
+// tool, and works without a key or a network. isRevert means that the user has gone back to earlier files on purpose.
+func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, isRevert bool) (Work, error) {
 	s, err := readState(r.Dir, v)
 	if err != nil {
 		return Work{}, err
@@ -52,7 +56,7 @@ func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, erro
 	if err := s.checkPlatform(r.Provider.Cluster()); err != nil {
 		return Work{}, err
 	}
-	b := &baker{state: s, run: r, view: v}
+	b := &baker{state: s, run: r, view: v, mayGoBack: isRevert || r.Options.AllowOutdated}
 	if r.Options.Restore != "" && s.image.RootHash == "" {
 		b.recallKept(images.List(ctx, r))
 	}
@@ -64,16 +68,14 @@ func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, erro
 		r.Say(fmt.Sprintf("%s is not the server that the template pins. To take it, run: %s", s.server.binary, b.updateCommand()))
 	}
 
-	r.Image = s.image
 	if s.image.RootHash == "" || len(b.fixes.summary) > 0 {
-		r.Image = s.history.next(s.image.Inputs)
-		return Work{Changed: true, Steps: []clusterdir.Step{{Title: b.title(), Check: b.checkNew, Do: b.bakeNew}}}, nil
+		step := clusterdir.Step{Title: b.title(), Check: b.checkNew, Do: b.bakeNew}
+		return Work{Image: s.history.next(s.image.Inputs), Changed: true, Steps: []clusterdir.Step{step}}, nil
 	}
 	if present, isPresent := b.present(); isPresent {
-		r.Image = present
-		return Work{}, nil
+		return Work{Image: present}, nil
 	}
-	return Work{Steps: []clusterdir.Step{b.obtainStep(images.List(ctx, r))}}, nil
+	return Work{Image: s.image, Steps: []clusterdir.Step{b.obtainStep(images.List(ctx, r))}}, nil
 }
 
 func (b *baker) updateCommand() string { return b.dir.Command("up", "--update") }
@@ -111,7 +113,7 @@ func (b *baker) check(ctx context.Context) error {
 }
 
 func (b *baker) checkNew(ctx context.Context) error {
-	if err := b.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
+	if err := b.checkNotBehind(); err != nil && !b.mayGoBack {
 		return err
 	}
 	b.warnIfUntested(cmp.Or(b.fixes.server, b.server.pinned))
@@ -154,7 +156,7 @@ func (b *baker) bakeNew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
+	if err := s.checkNotBehind(); err != nil && !b.mayGoBack {
 		return err
 	}
 	wanted := s.image

@@ -147,10 +147,10 @@ func TestUpdateRefusesWhatItCannotVouchFor(t *testing.T) {
 	b.up()
 	b.Options.Update = true
 	b.debian = "0.9-1"
-	_, err := Plan(t.Context(), &b.Run, clusterdir.View{})
+	_, err := Plan(t.Context(), &b.Run, clusterdir.View{}, false)
 	wantText(t, err, "older than the locked 1.0-1")
 	clear(b.vendor.Files)
-	_, err = Plan(t.Context(), &b.Run, clusterdir.View{})
+	_, err = Plan(t.Context(), &b.Run, clusterdir.View{}, false)
 	wantText(t, err, "look for fixes of the server", "404")
 }
 

@@ -55,7 +55,7 @@ func Open(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, error) {
 		if err != nil {
 			return nil, fmt.Errorf("open %s: %w", block.Name(), err)
 		}
-		all = append(all, failFast{store, &r.StoreTimeouts})
+		all = append(all, failFast{store, r.StoreTimeouts()})
 	}
 	return all, nil
 }

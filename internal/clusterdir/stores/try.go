@@ -100,7 +100,7 @@ func mayHavePrivateCA(block node.SnapshotSink) bool {
 func try(ctx context.Context, r *clusterdir.Run, store objectstore.Store, mayWrite bool) error {
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()
-	_, err := failFast{store, &r.StoreTimeouts}.List(ctx)
+	_, err := failFast{store, r.StoreTimeouts()}.List(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return hints.With(errors.New("it does not answer"), "check that it runs, and that this computer reaches it, directly or through HTTPS_PROXY")
 	}

@@ -65,7 +65,7 @@ func open(dir clusterdir.Directory) provider { return must.Get(Platform{}.Open(d
 
 func plan(t *testing.T, r *clusterdir.Run, v clusterdir.View) reconcile.MachinePlan {
 	r.Provider = open(r.Dir)
-	return must.Get(reconcile.PlanMachines(t.Context(), r, v, nil))
+	return must.Get(reconcile.PlanMachines(t.Context(), r, v, r.Image, nil))
 }
 
 func TestPlatformSuite(t *testing.T) {
@@ -257,7 +257,7 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 	r, v := installedRack(t)
 	s := open(r.Dir)
 	write(t, r.Dir, inventoryFile, []byte(strings.Replace(string(s.Content), `"6h"`, `"1h"`, 1)))
-	_, err := s.List(t.Context(), r, v)
+	_, err := s.List(t.Context(), r, v, r.Image)
 	requireError(t, err, "has changed")
 }
 

@@ -42,7 +42,7 @@ type driver struct {
 var _ platform.Provider = provider{}
 
 // List implements [platform.Provider]. It asks only the BMCs of machines whose nodes do not answer.
-func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
+func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View, _ clusterdir.Image) (platform.Listing, error) {
 	if err := s.CheckRun(r); err != nil {
 		return platform.Listing{}, err
 	}

@@ -70,12 +70,12 @@ func TestLostLabStartsAnewOnlyAfterItsRemoval(t *testing.T) {
 	dir := newDirectory(t)
 	must.NoError(t, dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
 	s := must.Get(Platform{}.Open(dir))
-	work := must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, nil))
+	work := must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, clusterdir.Image{}, nil))
 	if len(work.Add) > 0 || !strings.Contains(hints.Render(work.Blocked), "imagebuild lab remove") {
 		t.Errorf("before the removal: %+v", work)
 	}
 	must.NoError(t, must.Get(Open(dir)).Remove(t.Context()))
-	work = must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, nil))
+	work = must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, clusterdir.Image{}, nil))
 	if len(work.Add) == 0 || work.Blocked != nil {
 		t.Errorf("after the removal: %+v", work)
 	}
@@ -110,10 +110,10 @@ func TestProfileOfTheOtherKindOfMachinesIsRefusedBeforeABake(t *testing.T) {
 	for _, p := range []clusterdir.Platform{Platform{}, Containers{}} {
 		dir := newDirectoryOf(t, p)
 		r := &clusterdir.Run{Dir: dir, Provider: must.Get(p.Open(dir))}
-		must.Get(bake.Plan(t.Context(), r, clusterdir.View{}))
+		must.Get(bake.Plan(t.Context(), r, clusterdir.View{}, false))
 		template := must.Get(os.ReadFile(dir.Path(bake.TemplateFile)))
 		write(t, dir, bake.TemplateFile, []byte(exchange.Replace(string(template))))
-		if _, err := bake.Plan(t.Context(), r, clusterdir.View{}); !strings.Contains(fmt.Sprint(err), "is not for this cluster's") {
+		if _, err := bake.Plan(t.Context(), r, clusterdir.View{}, false); !strings.Contains(fmt.Sprint(err), "is not for this cluster's") {
 			t.Errorf("%s: %v", p.Name(), err)
 		}
 	}

@@ -142,8 +142,8 @@ func (s provider) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Loc
 	return location, err
 }
 
-func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
-	listing, err := s.Provider.List(ctx, r, v)
+func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View, image clusterdir.Image) (platform.Listing, error) {
+	listing, err := s.Provider.List(ctx, r, v, image)
 	listing.LostHint = "to start an empty cluster, first run " + hints.Quote("imagebuild", "lab", "remove", string(r.Dir))
 	listing.BootWarnings = s.engine.warnings()
 	return listing, err

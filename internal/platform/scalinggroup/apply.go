@@ -29,7 +29,7 @@ func (p *driver) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	wanted, err := p.target(seen.record, v)
+	wanted, err := p.target(seen.record, v, p.run.Image)
 	if err != nil || seen.matches(wanted) {
 		return err
 	}

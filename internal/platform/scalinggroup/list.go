@@ -29,14 +29,14 @@ type driver struct {
 var _ platform.Provider = (*Provider)(nil)
 
 // List implements [platform.Provider].
-func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
+func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View, image clusterdir.Image) (platform.Listing, error) {
 	seen, err := s.recentState(ctx, r)
 	if err != nil {
 		return platform.Listing{}, err
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
 	p := s.newDriver(r, v, seen)
-	p.wanted, err = p.target(seen.record, v)
+	p.wanted, err = p.target(seen.record, v, image)
 	if err != nil {
 		return platform.Listing{}, err
 	}
@@ -102,7 +102,7 @@ func (p *driver) isCurrent(n clusterdir.Node) bool {
 }
 
 // target returns what is to be applied. Any sign of a cluster turns the bootstrap off for good.
-func (p *driver) target(n record, v clusterdir.View) (target, error) {
+func (p *driver) target(n record, v clusterdir.View, image clusterdir.Image) (target, error) {
 	record, err := p.dir.Record()
 	if err != nil {
 		return target{}, err
@@ -110,7 +110,7 @@ func (p *driver) target(n record, v clusterdir.View) (target, error) {
 	inputs, err := p.inputs(p.root)
 	t := target{
 		Inputs: inputs, Name: p.cluster.Name, Hostname: p.cluster.Hostname,
-		RootHash: p.run.Image.RootHash, Size: p.cluster.Size, Restore: p.run.Options.Restore != "",
+		RootHash: image.RootHash, Size: p.cluster.Size, Restore: p.run.Options.Restore != "",
 	}
 	wasTurnedOff := n.hasApplied() && !n.Applied.Bootstrap
 	exists := record.ClusterID != "" || wasTurnedOff || hasBootstrapped(v)

@@ -195,7 +195,7 @@ func TestMachineOfAnUnfinishedRestoreCanBeReplaced(t *testing.T) {
 	s.updateRecord(func(n *record) { n.Applied.Restore = true })
 	s.run.Options = clusterdir.Options{Restore: "archive", Replace: []string{"a1"}}
 	s.open()
-	plan := must.Get(reconcile.PlanMachines(t.Context(), s.run, s.view, unchanged{view: s.view}))
+	plan := must.Get(reconcile.PlanMachines(t.Context(), s.run, s.view, s.run.Image, unchanged{view: s.view}))
 	must.NoError(t, plan.Add[0].Destroys.Release(t.Context()))
 }
 

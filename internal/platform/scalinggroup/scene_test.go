@@ -189,7 +189,7 @@ func (s *scene) edit(old, new string) {
 
 func (s *scene) plan() reconcile.MachinePlan {
 	s.open()
-	return must.Get(reconcile.PlanMachines(s.t.Context(), s.run, s.view, reconcile.LiveCluster{Run: s.run}))
+	return must.Get(reconcile.PlanMachines(s.t.Context(), s.run, s.view, s.run.Image, reconcile.LiveCluster{Run: s.run}))
 }
 
 func (s *scene) useTerraform() {
@@ -209,7 +209,7 @@ func (s *scene) copyAppliedState() {
 func (s *scene) listen() (*driver, *strings.Builder) {
 	said := &strings.Builder{}
 	s.run.Say = func(text string) { said.WriteString(text + "\n") }
-	return must.Get(s.open().List(s.t.Context(), s.run, s.view)).Driver.(*driver), said
+	return must.Get(s.open().List(s.t.Context(), s.run, s.view, s.run.Image)).Driver.(*driver), said
 }
 
 // do plans, and runs the steps that do not wait for machines.

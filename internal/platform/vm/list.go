@@ -34,7 +34,7 @@ type driver struct {
 var _ platform.Provider = (*Provider)(nil)
 
 // List implements [platform.Provider].
-func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
+func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View, _ clusterdir.Image) (platform.Listing, error) {
 	if err := s.CheckRun(r); err != nil {
 		return platform.Listing{}, err
 	}

@@ -151,7 +151,7 @@ func (m *model) plan(w clusterdir.Options) reconcile.MachinePlan {
 	r.Progress = progress.New(&m.printed)
 	m.display = r.Progress
 	r.Attended = m.attended
-	return must.Get(reconcile.PlanMachines(m.t.Context(), r, v, live))
+	return must.Get(reconcile.PlanMachines(m.t.Context(), r, v, r.Image, live))
 }
 
 func (m *model) up(w clusterdir.Options) error {

@@ -314,7 +314,7 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.plan(clusterdir.Options{})
 		m.edit("prod-3", "renamed")
-		_, err := m.opened.List(t.Context(), &clusterdir.Run{Dir: m.dir}, clusterdir.View{})
+		_, err := m.opened.List(t.Context(), &clusterdir.Run{Dir: m.dir}, clusterdir.View{}, clusterdir.Image{})
 		requireError(t, err, "has changed since this command began")
 	})
 }

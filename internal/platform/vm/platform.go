@@ -140,8 +140,8 @@ func (Platform) Open(dir clusterdir.Directory) (clusterdir.Provider, error) {
 // routedProvider is a site that this computer reaches without a proxy.
 type routedProvider struct{ *Provider }
 
-func (s routedProvider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
-	listing, err := s.Provider.List(ctx, r, v)
+func (s routedProvider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View, image clusterdir.Image) (platform.Listing, error) {
+	listing, err := s.Provider.List(ctx, r, v, image)
 	listing.Warnings = s.Warnings(v)
 	return listing, err
 }

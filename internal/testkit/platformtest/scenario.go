@@ -49,7 +49,7 @@ func (s *scenario) Login(context.Context) (quorum.API, func(), error) { return s
 
 func (s *scenario) tryPlan() (reconcile.MachinePlan, error) {
 	s.Run.Provider = s.Open()
-	return reconcile.PlanMachines(s.t.Context(), s.Run, s.View, s)
+	return reconcile.PlanMachines(s.t.Context(), s.Run, s.View, s.Run.Image, s)
 }
 
 func (s *scenario) plan() reconcile.MachinePlan { return must.Get(s.tryPlan()) }
