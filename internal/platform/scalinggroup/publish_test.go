@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -17,5 +18,22 @@ func TestDeletedImageIsPublishedBeforeAMachineIsReplaced(t *testing.T) {
 	}
 	if got := must.Get(s.open().Unapplied(t.Context(), s.run)); !strings.Contains(got, "was deleted") {
 		t.Errorf("status says %q", got)
+	}
+}
+
+func TestStatusNamesWhatOnlyTheRecordShowsToBeDue(t *testing.T) {
+	for want, change := range map[string]func(*record){
+		"":                      func(*record) {},
+		"bootstrap is still on": func(n *record) { n.Applied.Bootstrap = true },
+		"due for renewal":       func(n *record) { n.Certificate = "" },
+	} {
+		s := newCluster(t, "a1", "b1", "c1")
+		must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
+		s.updateRecord(change)
+		got := must.Get(s.open().Unapplied(t.Context(), s.run))
+		steps := summary(s.plan())
+		if !strings.Contains(got, want) || (got == "") != (steps == "") {
+			t.Errorf("status says %q, want %q; up plans %q", got, want, steps)
+		}
 	}
 }

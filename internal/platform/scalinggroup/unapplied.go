@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-// Unapplied says in a sentence how the root differs from the last apply, or returns "". The nodes cannot show that, because
+// Unapplied says in a sentence what up would apply or renew in the account, or returns "". The nodes cannot show that, because
 // only Terraform renders their node.hcl.
 func (s *Provider) Unapplied(ctx context.Context, r *clusterdir.Run) (string, error) {
 	seen, err := s.recentState(ctx, r)
@@ -22,6 +22,16 @@ func (s *Provider) Unapplied(ctx context.Context, r *clusterdir.Run) (string, er
 	}
 	if s.lacksImage(ctx, seen) {
 		return "The published image " + seen.ImageID + " was deleted, so no machine can start.", nil
+	}
+	record, err := s.dir.Record()
+	if err != nil {
+		return "", err
+	}
+	if seen.Applied.Bootstrap && record.ClusterID != "" {
+		return "The bootstrap is still on, so a new machine could start a second cluster.", nil
+	}
+	if s.certificateIsDue(seen.record) {
+		return "The certificate for new machines is due for renewal.", nil
 	}
 	return "", nil
 }
