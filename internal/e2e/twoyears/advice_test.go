@@ -46,16 +46,24 @@ func (s *story) settle() {
 	s.t.Fatalf("status has not returned to 0 within %d tasks", maxRounds)
 }
 
+type statusReport struct {
+	Tasks     []clusterdir.Task
+	Directory struct{ Differences []string }
+}
+
 // status turns a failure into a task.
 func (s *story) status(c *computer) (_ []clusterdir.Task, isGreen bool) {
 	r := s.run(c, "imagebuild status prod --format json")
 	if r.status == failed {
 		return []clusterdir.Task{{Text: r.failure()}}, false
 	}
-	var report struct{ Tasks []clusterdir.Task }
+	var report statusReport
 	must.NoError(s.t, json.Unmarshal([]byte(r.stdout), &report))
 	for _, task := range report.Tasks {
 		fmt.Fprintln(&s.details, "*", task.Text, task.Commands)
+	}
+	if s.checksAgreement {
+		s.requireAgreement(c, report, r.status == 0)
 	}
 	return report.Tasks, r.status == 0
 }

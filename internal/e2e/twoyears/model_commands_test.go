@@ -32,6 +32,7 @@ type process struct {
 	stdout, stderr io.Writer
 
 	options         clusterdir.Options
+	dryRun          bool
 	nodes           []string
 	from, clusterCA string
 	destroyed       string
@@ -91,6 +92,7 @@ func (p *process) parse(arguments []string) string {
 	flags.BoolVar(&p.options.AllowOutdated, "allow-outdated", false, "")
 	flags.BoolVar(&p.options.NoBackup, "no-backup", false, "")
 	flags.BoolVar(&p.options.DeleteBackups, "delete-backups", false, "")
+	flags.BoolVar(&p.dryRun, "dry-run", false, "")
 	flags.DurationVar(&p.options.Timeout, "timeout", 15*time.Second, "")
 	flags.StringSliceVar(&p.nodes, "node", nil, "")
 	flags.StringVar(&p.from, "from", "", "")
@@ -139,9 +141,12 @@ func (p *process) up(ctx context.Context) error {
 	}
 	confirm := func(plan commandline.Plan) error {
 		p.say(plan.String())
+		if p.dryRun {
+			return exit(2)
+		}
 		return nil
 	}
-	outcome, err := reconcile.Up(ctx, r, reconcile.Approval{Confirm: confirm})
+	outcome, err := reconcile.Up(ctx, r, reconcile.Approval{DryRun: p.dryRun, Confirm: confirm})
 	if err != nil {
 		return err
 	}
@@ -167,7 +172,7 @@ func (p *process) status(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.stdout.Write(toJSON(object{"tasks": report.Tasks}))
+	p.stdout.Write(toJSON(object{"tasks": report.Tasks, "directory": report.Directory}))
 	switch {
 	case report.State != clusterstatus.Serving:
 		return exit(3)

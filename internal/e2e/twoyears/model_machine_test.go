@@ -41,6 +41,8 @@ type machine struct {
 	booted time.Time
 	files  map[string][]byte // node.hcl and the credentials
 	config *node.Config
+	// isReloading means that a reload was interrupted.
+	isReloading bool
 
 	readShares func() (operator.SharesStatus, error)
 

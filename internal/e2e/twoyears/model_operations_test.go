@@ -98,6 +98,9 @@ func (n *machine) status(struct{}) (s operator.NodeStatus, err error) {
 	s.APIAddr = n.config.APIAddr
 	s.ConfigDigest = node.Digest(n.files[seed.Config])
 	s.Certificate = &operator.Validity{NotBefore: n.certificate.Leaf.NotBefore, NotAfter: n.certificate.Leaf.NotAfter}
+	if n.isReloading {
+		s.Notices = []string{node.ReloadNotice}
+	}
 	s.GateOpen = true
 	s.Gate = &operator.Verification{Verdict: "pass", Stage: "boot", Time: n.booted}
 	s.Verdict = &operator.Verification{Verdict: "pass", Stage: "run", Time: s.Time}
@@ -152,6 +155,7 @@ func (n *machine) reload(p messages.ReloadParameters) (messages.Outcome, error) 
 		n.files[seed.Config] = p.Content
 	}
 	maps.Copy(n.files, p.Credentials.Values)
+	n.isReloading = false
 	return n.outcome("reloaded")
 }
 

@@ -64,6 +64,8 @@ type story struct {
 	threshold int
 	forgetful bool // the admin commits only when status says so
 	pending   interruption
+	// checksAgreement adds a dry run of up to each status.
+	checksAgreement bool
 
 	machines  []int // the numbers in the inventory
 	delivered int

@@ -73,6 +73,12 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	if !testsuite.Slow {
 		return
 	}
+	t.Run("status calls due what up would do", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.requireStatusToAgreeWithUp()
+		})
+	})
 	t.Run("the company signs the root CA", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
