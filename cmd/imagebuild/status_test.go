@@ -10,13 +10,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 	"github.com/strongroom/strongroom/internal/reconcile/clusterstatus"
-	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-var _ comparison.Applier = (*scalinggroup.Provider)(nil)
 
 func TestStatusExitsWithZeroOnlyIfAllIsWell(t *testing.T) {
 	must.NoError(t, overviewVerdict(&clusterstatus.Report{State: clusterstatus.Serving}))

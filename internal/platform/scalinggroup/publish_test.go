@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
+
+var _ comparison.Applier = (*Provider)(nil)
 
 func TestDeletedImageIsPublishedBeforeAMachineIsReplaced(t *testing.T) {
 	s := newCluster(t, "a1", "b1", "c1")
