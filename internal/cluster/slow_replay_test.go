@@ -271,7 +271,7 @@ func TestSlowReplayWithKeyHolders(t *testing.T) {
 					eventually.Succeeds(t, "it is a member", waitLong, func() error { return j.Once(t.Context()) })
 					return
 				}
-				if rejection == nil || !strings.Contains(rejection.Error(), "was removed") {
+				if rejection == nil || !strings.Contains(hints.Render(rejection), "was removed") {
 					t.Errorf("the server answers a share with %v", rejection)
 				}
 				eventually.Succeeds(t, "the join is refused for good", waitLong, func() error {

@@ -20,6 +20,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // trialConversion is a conversion of a disk in a directory of the test, by the tools of this machine.
@@ -328,7 +330,7 @@ func TestSparseTar(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "disk.raw"), []byte("odd"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := trialConversion(t, dir).convert(t.Context(), FormatTarGz); err == nil || !strings.Contains(err.Error(), "sector size") {
+	if err := trialConversion(t, dir).convert(t.Context(), FormatTarGz); err == nil || !strings.Contains(hints.Render(err), "sector size") {
 		t.Errorf("a disk of 3 bytes: %v", err)
 	}
 }

@@ -135,7 +135,7 @@ func TestReadLock(t *testing.T) {
 	if err := broken.Write(spec.LockFile); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readLock(spec, programs); err == nil || !strings.Contains(err.Error(), "source_date_epoch") || hintOf(err) == "" {
+	if _, err := readLock(spec, programs); err == nil || !strings.Contains(hints.Render(err), "source_date_epoch") || hintOf(err) == "" {
 		t.Errorf("a broken lock: %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
@@ -377,7 +378,7 @@ func TestArchivesBeginWhereTheKernelLooks(t *testing.T) {
 
 func TestMirrorWithoutFirmwareNamesTheComponent(t *testing.T) {
 	err := explainArchive(errors.New("E: Unable to locate package firmware-bnx2"), Spec{Distribution: "debian/trixie", Hardware: true})
-	if !strings.Contains(err.Error(), "add the component non-free-firmware") {
+	if !strings.Contains(hints.Render(err), "add the component non-free-firmware") {
 		t.Error(err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 )
@@ -34,7 +35,7 @@ func TestParseKey(t *testing.T) {
 		"OpenSSH":             {"-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n", "unsupported key type"},
 		"locked":              {"-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n", "encrypted private key"},
 	} {
-		if _, err := sign.ParseKey([]byte(tt.text)); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if _, err := sign.ParseKey([]byte(tt.text)); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want an error that says %q", name, err, tt.says)
 		}
 	}

@@ -97,7 +97,7 @@ func TestTransit(t *testing.T) {
 		}
 	}
 	t.Setenv("VAULT_TOKEN", "")
-	if _, err := sign.OpenKey("vault:transit/ed25519"); err == nil || !strings.Contains(err.Error(), "no token") {
+	if _, err := sign.OpenKey("vault:transit/ed25519"); err == nil || !strings.Contains(hints.Render(err), "no token") {
 		t.Error(err)
 	}
 }

@@ -170,7 +170,7 @@ func TestListParameterStandsInAListOnly(t *testing.T) {
 		"in a title":             {"title: An example", "title: Of ${networks}"},
 	} {
 		text := strings.Replace(lists, edit[0], edit[1], 1)
-		if _, err := compileList(t, text, nil); err == nil || !strings.Contains(err.Error(), "is a list") || !strings.Contains(err.Error(), "memory.yaml:") {
+		if _, err := compileList(t, text, nil); err == nil || !strings.Contains(hints.Render(err), "is a list") || !strings.Contains(err.Error(), "memory.yaml:") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

@@ -103,7 +103,7 @@ func TestMistakesOfWaiversNameFileAndLine(t *testing.T) {
 				t.Fatal("the case changes nothing")
 			}
 			_, err := waive(t, text, bakedAt)
-			if err == nil || !strings.Contains(err.Error(), c.place) || !strings.Contains(err.Error(), c.says) {
+			if err == nil || !strings.Contains(hints.Render(err), c.place) || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("got %v, want it to name %q and say %q", err, c.place, c.says)
 			}
 		})

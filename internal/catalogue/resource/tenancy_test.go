@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
@@ -262,7 +263,7 @@ func TestValidateRefusesNonsenseAboutTenants(t *testing.T) {
 		{&resource.Clock{MaxErrorMS: "16001"}, "16001"},
 		{&resource.Virtualization{Tier: "cloud"}, "cloud"},
 	} {
-		if err := c.res.Validate(); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := c.res.Validate(); err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: %v, want %q", c.res.Key(), err, c.want)
 		}
 	}

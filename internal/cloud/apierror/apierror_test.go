@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestExpiredCredentialsAreNoLastingDenial(t *testing.T) {
@@ -13,7 +15,7 @@ func TestExpiredCredentialsAreNoLastingDenial(t *testing.T) {
 		{Status: http.StatusBadRequest, Denied: true}: true,
 	} {
 		err := response.Describe("check the role", "")
-		if IsDenied(err) != want || !strings.Contains(err.Error(), "check the role") {
+		if IsDenied(err) != want || !strings.Contains(hints.Render(err), "check the role") {
 			t.Errorf("%+v: denied is %v: %v", response, !want, err)
 		}
 	}

@@ -93,7 +93,7 @@ func TestParseAutoJoin(t *testing.T) {
 		`provider=aws tag_key=a tag_value=with=equals`:                             {"", "double quotes"},
 	} {
 		got, err := parse(text)
-		if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(err.Error(), c.err)) {
+		if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(hints.Render(err), c.err)) {
 			t.Errorf("%s: got error %v, want %q", text, err, c.err)
 		}
 		label := ""

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -130,7 +131,7 @@ func TestStepsOnTheDataOfARealServer(t *testing.T) {
 		if out, err := exec.Command("sh", "-c", script, small.Path, d.Path).CombinedOutput(); err != nil {
 			t.Fatalf("%v (the test needs root): %s", err, out)
 		}
-		if _, err := small.Do(moved); err == nil || !strings.Contains(err.Error(), "--no-copy") || do(t, small, Request{Step: Inspect}).Pending {
+		if _, err := small.Do(moved); err == nil || !strings.Contains(hints.Render(err), "--no-copy") || do(t, small, Request{Step: Inspect}).Pending {
 			t.Errorf("got %v", err)
 		}
 		if s := do(t, small, Request{Step: Inspect}); s.NoRoom == "" {

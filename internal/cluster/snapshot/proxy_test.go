@@ -94,7 +94,7 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 
 	open("mistyped")
 	_, err = storeClient(node.SnapshotSink{}, reference.Reader{}, onNode).Get("https://example.com/")
-	if err == nil || !strings.Contains(err.Error(), "proxy.credentials") || strings.Contains(hints.Render(err), "mistyped") {
+	if err == nil || !strings.Contains(hints.Render(err), "proxy.credentials") || strings.Contains(hints.Render(err), "mistyped") {
 		t.Errorf("with a wrong password: %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/harden"
 	"github.com/strongroom/strongroom/internal/testkit/answertest"
@@ -161,7 +162,7 @@ func TestSecurityUpdatesUseTheProxy(t *testing.T) {
 func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{"a b", "$(id)", "`id`", "it's", `"`, "a\nb", "ü", "a;b", "a&b", `a\b`} {
 		for attribute, spec := range map[string]harden.Spec{"image_name: ": {Name: name, Version: "1.0"}, "image_version: ": {Name: "strongroom", Version: name}} {
-			if _, err := Make(config(t, "debian/trixie"), spec, ""); err == nil || !strings.HasPrefix(err.Error(), attribute) {
+			if _, err := Make(config(t, "debian/trixie"), spec, ""); err == nil || !strings.HasPrefix(hints.Render(err), attribute) {
 				t.Errorf("%s%q: %v", attribute, name, err)
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -176,7 +177,7 @@ func TestReloadTakesOnlyACertificateThatClientsAccept(t *testing.T) {
 		"not valid before":             n.issue(tomorrow, clientsName),
 	} {
 		trial, err := try(values)
-		if !strings.Contains(fmt.Sprint(err), want) || n.presented() != expired {
+		if !strings.Contains(hints.Render(err), want) || n.presented() != expired {
 			t.Errorf("got %v, want %s and the earlier certificate", err, want)
 		}
 		must.NoError(t, trial.Revert())

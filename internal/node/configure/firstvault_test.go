@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	clouds "github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
@@ -159,7 +160,7 @@ func TestFallbackIsUsedOnlyUntilTheIssuerResponds(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectCertificate(t, o, read(t, w.dir, "cluster.pem"))
-	if _, err := configure.Renew(t.Context(), o, withoutReload); err == nil || !strings.Contains(err.Error(), "fallback") {
+	if _, err := configure.Renew(t.Context(), o, withoutReload); err == nil || !strings.Contains(hints.Render(err), "fallback") {
 		t.Errorf("a renewal without the issuer: %v", err)
 	}
 

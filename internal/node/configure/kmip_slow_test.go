@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -44,7 +45,7 @@ func TestLibraryOfKMIPSealAcceptsTheRenderedOptions(t *testing.T) {
 	put(t, o.Credentials, "strongroom.seal.ca", string(keys.PEM))
 	put(t, o.Credentials, "strongroom.seal.client.crt", string(clientCert))
 	put(t, o.Credentials, "strongroom.seal.client.key", string(serverKey))
-	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "client_cert and client_key") {
+	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "client_cert and client_key") {
 		t.Errorf("with the key of another certificate: %v", err)
 	}
 	put(t, o.Credentials, "strongroom.seal.client.key", string(clientKey))

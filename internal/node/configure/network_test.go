@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -149,7 +150,7 @@ func TestReloadLeavesANewNetworkToTheNextBoot(t *testing.T) {
 func TestNetworkBlockIsRefusedOnAnInstalledHost(t *testing.T) {
 	o, _, _ := immutable(t, config+networkBlock)
 	o.Interfaces = nil
-	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "only an immutable node") {
+	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "only an immutable node") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -76,7 +77,7 @@ func TestCertificateIsRenewedWhileAnotherSourceIsAway(t *testing.T) {
 	if server, _ := r.shown(); !done.TLS || server != string(fresh.Cert) {
 		t.Errorf("the certificate is not renewed: %+v", done)
 	}
-	if err == nil || !strings.Contains(err.Error(), "license") || read(t, r.o.Root, "run/vault/license") != "text" {
+	if err == nil || !strings.Contains(hints.Render(err), "license") || read(t, r.o.Root, "run/vault/license") != "text" {
 		t.Errorf("the licence has to stay, and to be an error: %v", err)
 	}
 }

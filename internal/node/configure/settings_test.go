@@ -48,7 +48,7 @@ func TestWrongFilesOfTheServerBlockAreRefused(t *testing.T) {
 		o, _ := withConsul.prepare(t, ca)
 		put(t, o.Credentials, "strongroom."+credential, c.content)
 		_, err := configure.Run(t.Context(), o)
-		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(hints.Render(err), "hunter") {
+		if err == nil || !strings.Contains(hints.Render(err), c.want) || strings.Contains(hints.Render(err), "hunter") {
 			t.Errorf("%s: got %v, want %s", credential, err, c.want)
 		}
 	}

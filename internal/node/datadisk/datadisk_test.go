@@ -177,7 +177,7 @@ func TestCheckOtherDisks(t *testing.T) {
 		m := newMachine(t)
 		m.disk("sda", "ata-ours", size)
 		m.disk("sdb", "", size, "strongroom-var")
-		if v, _, err := datadisk.Check(m.root, selector(t, "id:ata-ours"), nil); v != datadisk.Foreign || err == nil || !strings.Contains(err.Error(), "sdb") {
+		if v, _, err := datadisk.Check(m.root, selector(t, "id:ata-ours"), nil); v != datadisk.Foreign || err == nil || !strings.Contains(hints.Render(err), "sdb") {
 			t.Errorf("state %d, error %v", v, err)
 		}
 	})

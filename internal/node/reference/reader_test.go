@@ -68,7 +68,7 @@ func TestMaterialOfTools(t *testing.T) {
 
 func TestMaterialNamesWhatIsMissing(t *testing.T) {
 	from := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "").From
-	if _, err := (reference.Reader{}).Material(t.Context(), from); err == nil || !strings.Contains(err.Error(), "CREDENTIALS_DIRECTORY") {
+	if _, err := (reference.Reader{}).Material(t.Context(), from); err == nil || !strings.Contains(hints.Render(err), "CREDENTIALS_DIRECTORY") {
 		t.Errorf("without a directory: %v", err)
 	}
 	some := node.Credentials{Material: reference.Material{Cert: bytes.Repeat([]byte("x"), certificates.MaxFile+1), CA: []byte{}}}
@@ -80,7 +80,7 @@ func TestMaterialNamesWhatIsMissing(t *testing.T) {
 		"strongroom.tls.crt: larger than", "cannot read credential strongroom.tls.key: not found",
 		"io.systemd.credential.binary:strongroom.tls.key", "cannot read credential strongroom.tls.ca: empty value",
 	} {
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%q lacks %q", err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -78,7 +79,7 @@ func TestCheckTLS(t *testing.T) {
 				t.Fatalf("got error %v, want one with %q", err, c.fails)
 			}
 			for _, want := range c.fails {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(hints.Render(err), want) {
 					t.Errorf("error %q lacks %q", err, want)
 				}
 			}

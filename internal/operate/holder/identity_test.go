@@ -253,7 +253,7 @@ func TestUsualKeyWithAnotherCipherIsExplainedWhenItIsNeeded(t *testing.T) {
 	h := Holder{Identity: NewIdentity("", answering("sesame")), opened: map[string]opening{}}
 	must.Get(h.Open(must.Get(keyshares.Envelope{Recipient: plainPublic}.Encrypt([]byte("share")))))
 	_, err := h.Open(must.Get(keyshares.Envelope{Recipient: lockedPublic}.Encrypt([]byte("share"))))
-	if err == nil || !strings.Contains(err.Error(), "ssh-keygen -p") {
+	if err == nil || !strings.Contains(hints.Render(err), "ssh-keygen -p") {
 		t.Errorf("got %v", err)
 	}
 	if own := must.Get(h.Identity.PublicKey()); own != plainPublic {

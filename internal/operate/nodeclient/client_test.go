@@ -94,7 +94,7 @@ func TestReplacedNodeNeedsACertificateAndDisplacesTheOldKey(t *testing.T) {
 	must.Get(greet(t, path, n.Address, false))
 	n.Key = must.Get(nodekey.New())
 	n.Endorse(nil, nil)
-	if _, err := greet(t, path, n.Address, false); err == nil || !strings.Contains(err.Error(), "had before") {
+	if _, err := greet(t, path, n.Address, false); err == nil || !strings.Contains(hints.Render(err), "had before") {
 		t.Errorf("without a certificate: got %v", err)
 	}
 	n.Endorse(site.Cluster.Issue(certtest.Today(), "127.0.0.1"))

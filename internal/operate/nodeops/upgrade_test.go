@@ -168,7 +168,7 @@ func TestUpgradeRefusesANodeThatIgnoresACredential(t *testing.T) {
 	survey := messages.Survey{Slots: &operator.Slots{Running: "old"}, Credentials: &credential.State{Ignored: []string{node.CredentialToken}}}
 	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
 	err := r.Check(t.Context(), nodeops.Member{Node: site.Client(n, operator.Operator), Result: survey}, u).Err
-	if !strings.Contains(fmt.Sprint(err), node.CredentialToken) {
+	if !strings.Contains(hints.Render(err), node.CredentialToken) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -46,7 +46,7 @@ func TestNamesOutsideTheConstraintsAreNotSigned(t *testing.T) {
 		t.Errorf("for a node, got %v", err)
 	}
 	_, _, err = Order{Path: "bob.pem", Person: Person{Name: "bob", Logins: []string{"bob.people.test"}}}.Fill(".")
-	if err == nil || !strings.Contains(err.Error(), "admins.test") {
+	if err == nil || !strings.Contains(hints.Render(err), "admins.test") {
 		t.Errorf("for a login, got %v", err)
 	}
 	_, _, err = Order{Path: "bob.pem", Person: Person{Name: "bob", Logins: []string{"bob.admins.test"}}}.Fill(".")

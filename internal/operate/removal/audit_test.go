@@ -53,7 +53,7 @@ func (d *doomedNode) Lost(string) error {
 
 func requireRefusal(t *testing.T, err error, reason string) {
 	t.Helper()
-	if !errors.As(err, new(*quorum.LossError)) || !strings.Contains(hints.Render(err), reason) || !strings.Contains(err.Error(), "insist") {
+	if !errors.As(err, new(*quorum.LossError)) || !strings.Contains(hints.Render(err), reason) || !strings.Contains(hints.Render(err), "insist") {
 		t.Errorf("got %v, want a refusal with %q and the remedy", err, reason)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestLoginWithoutATokenFails(t *testing.T) {
@@ -17,7 +19,7 @@ func TestLoginWithoutATokenFails(t *testing.T) {
 	c := Connection{Address: server.URL, Transport: &http.Transport{}}
 	for mount, path := range map[string]string{"": "auth/cert/login", "/people/": "auth/people/login"} {
 		_, err := c.Login(t.Context(), mount, "admins", Options{Timeout: time.Minute})
-		if !strings.Contains(fmt.Sprint(err), path+" has returned no token") {
+		if !strings.Contains(hints.Render(err), path+" has returned no token") {
 			t.Errorf("with the mount %q, got %v", mount, err)
 		}
 	}

@@ -135,7 +135,7 @@ func TestReplayAnswersInOrderAndForAnyPassword(t *testing.T) {
 	if _, err := ask(replay.Transport(nil), "POST", "/", "Action=B"); !errors.Is(err, ErrNotRecorded) {
 		t.Errorf("another request: %v", err)
 	}
-	if _, err := Replay(path, "other"); err == nil || !strings.Contains(err.Error(), `saved by "check"`) {
+	if _, err := Replay(path, "other"); err == nil || !strings.Contains(hints.Render(err), `saved by "check"`) {
 		t.Errorf("another command: %v", err)
 	}
 }

@@ -195,7 +195,7 @@ func TestWriteDryRun(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "mine.tf"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := publish.WriteDryRun(dir, nil, nil); err == nil || !strings.Contains(err.Error(), "mine.tf") {
+	if _, err := publish.WriteDryRun(dir, nil, nil); err == nil || !strings.Contains(hints.Render(err), "mine.tf") {
 		t.Errorf("a directory with something else: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "calls.json")); err != nil {

@@ -3,6 +3,8 @@ package builder
 import (
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestBlockSlotsSelectsTheLayoutAndTheControls(t *testing.T) {
@@ -40,7 +42,7 @@ func TestBlockSlotsRefusesWhatCannotWork(t *testing.T) {
 				delete(raw, name)
 			}
 		}
-		if _, err := prepare(t, raw); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := prepare(t, raw); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}

@@ -316,7 +316,7 @@ func TestLaunchTemplateAMI(t *testing.T) {
 	}
 	for says, id := range map[string]string{"the build made no AMI in eu-central-1": "us-east-1:ami-12345678", "invalid artifact id": "ami-12345678"} {
 		source.IdValue = id
-		if _, _, _, err := p.PostProcess(t.Context(), packersdk.TestUi(t), source); err == nil || !strings.Contains(err.Error(), says) {
+		if _, _, _, err := p.PostProcess(t.Context(), packersdk.TestUi(t), source); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%s: %v", id, err)
 		}
 	}

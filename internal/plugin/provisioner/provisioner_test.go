@@ -163,7 +163,7 @@ func TestHardenRefusals(t *testing.T) {
 				t.Fatal("accepted")
 			}
 			for _, want := range tt.want {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(hints.Render(err), want) {
 					t.Errorf("%v: nothing of %q", err, want)
 				}
 			}

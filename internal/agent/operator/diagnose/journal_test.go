@@ -113,7 +113,7 @@ func TestLogsSelectByUnitBootTimeAndPriority(t *testing.T) {
 		}
 	}
 	err := j.Read(t.Context(), Query{Boot: "-9"}, func(Entry) error { return nil })
-	if err == nil || !strings.Contains(err.Error(), "boot") {
+	if err == nil || !strings.Contains(hints.Render(err), "boot") {
 		t.Errorf("a boot that is not in the journal: %v", err)
 	}
 }

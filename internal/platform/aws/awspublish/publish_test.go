@@ -343,7 +343,7 @@ func TestCancel(t *testing.T) {
 		return 0, ""
 	}
 	_, err := awspublish.Publish(ctx, clients(server), config(), request(file))
-	if err == nil || !strings.Contains(err.Error(), "was removed") || len(server.Snapshots) != 0 {
+	if err == nil || !strings.Contains(hints.Render(err), "was removed") || len(server.Snapshots) != 0 {
 		t.Errorf("got %v; %d snapshots are left", err, len(server.Snapshots))
 	}
 }
@@ -404,7 +404,7 @@ func TestCheck(t *testing.T) {
 	}
 	r := request("")
 	r.NodeConfig = make([]byte, 17<<10)
-	if _, err := awspublish.Publish(t.Context(), awspublish.Clients{}, config(), r); err == nil || !strings.Contains(err.Error(), "node_config") {
+	if _, err := awspublish.Publish(t.Context(), awspublish.Clients{}, config(), r); err == nil || !strings.Contains(hints.Render(err), "node_config") {
 		t.Errorf("too much user data: %v", err)
 	}
 }

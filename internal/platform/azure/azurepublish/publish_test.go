@@ -125,7 +125,7 @@ func TestPublish(t *testing.T) {
 		t.Errorf("another disk of the same version: %v", err)
 	}
 	definition.(map[string]any)["osState"] = "Generalized"
-	if _, err := azurepublish.Publish(t.Context(), g.clients(), config(), r); err == nil || !strings.Contains(err.Error(), "azure.image_definition") {
+	if _, err := azurepublish.Publish(t.Context(), g.clients(), config(), r); err == nil || !strings.Contains(hints.Render(err), "azure.image_definition") {
 		t.Errorf("a generalized definition: %v", err)
 	}
 }
@@ -248,7 +248,7 @@ func TestCancel(t *testing.T) {
 		return 0
 	}
 	_, err := azurepublish.Publish(ctx, g.clients(), config(), r)
-	if err == nil || !strings.Contains(err.Error(), "was removed") || strings.Contains(hints.Render(err), "SIGNATURE") || g.left() != "0 0 0 0" {
+	if err == nil || !strings.Contains(hints.Render(err), "was removed") || strings.Contains(hints.Render(err), "SIGNATURE") || g.left() != "0 0 0 0" {
 		t.Errorf("got %v; left %s", err, g.left())
 	}
 }
@@ -268,7 +268,7 @@ func TestCheck(t *testing.T) {
 		t.Errorf("a disk that is too small: %v", err)
 	}
 	r.Image.Version = "today"
-	if _, err := azurepublish.Publish(t.Context(), azurepublish.Clients{}, config(), r); err == nil || !strings.Contains(err.Error(), "azure.gallery_version") {
+	if _, err := azurepublish.Publish(t.Context(), azurepublish.Clients{}, config(), r); err == nil || !strings.Contains(hints.Render(err), "azure.gallery_version") {
 		t.Errorf("a version that a gallery does not take: %v", err)
 	}
 }

@@ -244,7 +244,7 @@ func TestCancel(t *testing.T) {
 		return 0
 	}
 	_, err := gcppublish.Publish(ctx, p.clients(), config(), r)
-	if err == nil || !strings.Contains(err.Error(), "was kept") || len(p.images) != 1 {
+	if err == nil || !strings.Contains(hints.Render(err), "was kept") || len(p.images) != 1 {
 		t.Errorf("got %v; there are %d images", err, len(p.images))
 	}
 }

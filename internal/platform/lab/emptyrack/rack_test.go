@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
@@ -39,12 +40,12 @@ func TestThisHostReachesTheBMCsOfMachinesThatAreOff(t *testing.T) {
 	}
 	nobody := "http://" + net.JoinHostPort(r.Address.String(), "8080") + "/image.iso"
 	err := connect(t, r.Machines[0]).BootOnce(t.Context(), redfish.Medium, nobody)
-	if err == nil || !strings.Contains(err.Error(), "BMC itself can reach") {
+	if err == nil || !strings.Contains(hints.Render(err), "BMC itself can reach") {
 		t.Errorf("inserting a medium that nobody serves: %v", err)
 	}
 	// The namespace is now connected, as a real host's is.
 	_, err = Start(t.Context(), Options{Machines: 1, Dir: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), "namespace of its own") {
+	if err == nil || !strings.Contains(hints.Render(err), "namespace of its own") {
 		t.Errorf("starting in a connected namespace: %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -63,7 +64,7 @@ func TestLabEndsWhenItsDirectoryIsDeleted(t *testing.T) {
 
 func TestFailedStartNamesTheLog(t *testing.T) {
 	l := Lab(t.TempDir())
-	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, (*exec.Cmd).Start, "false"); err == nil || !strings.Contains(err.Error(), l.path(supervisor.LogName)) {
+	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, (*exec.Cmd).Start, "false"); err == nil || !strings.Contains(hints.Render(err), l.path(supervisor.LogName)) {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -143,7 +144,7 @@ func TestAwaitVerdictOfStoppedMachine(t *testing.T) {
 	fake, node := fakeNode(t, func(int) {}, "")
 	fake.Stop(qemu.Shutdown{Guest: true, Reason: "guest-reset"})
 	_, _, err := node.AwaitVerdict(t.Context())
-	if !errors.Is(err, qemu.ErrStopped) || !strings.Contains(err.Error(), "guest-reset") {
+	if !errors.Is(err, qemu.ErrStopped) || !strings.Contains(hints.Render(err), "guest-reset") {
 		t.Errorf("error %v, want that the guest reset itself", err)
 	}
 }

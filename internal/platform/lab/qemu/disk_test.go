@@ -47,7 +47,7 @@ func TestDisk(t *testing.T) {
 	if err := os.WriteFile(archive, []byte(content), 0o444); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := NewDisk(t.Context(), dir, archive); err == nil || !strings.Contains(err.Error(), "raw, qcow2, vmdk or vhd") {
+	if _, err := NewDisk(t.Context(), dir, archive); err == nil || !strings.Contains(hints.Render(err), "raw, qcow2, vmdk or vhd") {
 		t.Errorf("an archive: %v, want the supported formats", err)
 	}
 	if _, err := NewDisk(t.Context(), dir, filepath.Join(dir, "missing.raw")); err == nil || !strings.Contains(hints.Render(err), "packer build") {
