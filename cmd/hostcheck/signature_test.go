@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -79,7 +80,7 @@ func TestForgedBaseline(t *testing.T) {
 				}
 				return
 			}
-			if err == nil || !strings.Contains(err.Error(), tt.says) || exitOf(err) != tt.code {
+			if err == nil || !strings.Contains(hints.Render(err), tt.says) || exitOf(err) != tt.code {
 				t.Errorf("%v with exit status %d, want %q with %d", err, exitOf(err), tt.says, tt.code)
 			}
 		})

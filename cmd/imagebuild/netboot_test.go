@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 )
 
@@ -48,7 +49,7 @@ func TestNetbootServe(t *testing.T) {
 	reader, writer := io.Pipe()
 	ended := make(chan error, 1)
 	go func() {
-		ended <- serveNetboot(ctx, output, "127.0.0.1:0", slog.New(slog.NewTextHandler(writer, nil)))
+		ended <- serveNetboot(ctx, output, "127.0.0.1:0", slog.New(hints.NewTextHandler(writer, nil)))
 		writer.Close()
 	}()
 	lines := bufio.NewScanner(reader)

@@ -14,6 +14,7 @@ import (
 	"github.com/coreos/go-systemd/v22/journal"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -60,7 +61,7 @@ func newMachine(t *testing.T) *machine {
 			Server: server.Products[0], Units: m, Exporter: telemetry.NewExporter(telemetry.Build{}), ReportPath: path, Interval: 30 * time.Second,
 			Journal: telemetry.NewJournal(func(string, journal.Priority, map[string]string) error { m.entries++; return nil }),
 			Notify:  func(string) error { return nil },
-			Log:     slog.New(slog.NewTextHandler(&m.log, nil)),
+			Log:     slog.New(hints.NewTextHandler(&m.log, nil)),
 		},
 		gate: gateFile{path: path},
 	}

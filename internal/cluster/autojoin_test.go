@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/node"
@@ -100,7 +101,7 @@ func TestAutoJoinRefusedBesideALeader(t *testing.T) {
 	aws := inAWS("i-1")
 	aws.Denied = true
 	var log bytes.Buffer
-	j := joinerOf(t, own, id, asks(t, aws, aws.API(), false), func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+	j := joinerOf(t, own, id, asks(t, aws, aws.API(), false), func(o *Options) { o.Log = slog.New(hints.NewTextHandler(&log, nil)) })
 	if err := j.Once(t.Context()); err != nil {
 		t.Fatal(err)
 	}

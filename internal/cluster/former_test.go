@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -90,7 +91,7 @@ func TestUnwritableMemberMarkIsReportedOnceAndWrittenLater(t *testing.T) {
 	t.Parallel()
 	j, _ := activeIn(t, "ours")
 	var log strings.Builder
-	j.Log = slog.New(slog.NewTextHandler(&log, nil))
+	j.Log = slog.New(hints.NewTextHandler(&log, nil))
 	obstacle := filepath.Join(j.marks.dir, memberMark, "file")
 	must.Do(os.MkdirAll(obstacle, 0o700))
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -92,7 +93,7 @@ func TestReturningMemberReportsThatItMayNotAsk(t *testing.T) {
 		other.answer(path, http.StatusForbidden)
 
 		ids, err := j.WentOnWithout(t.Context(), nil)
-		if ids != nil || err == nil || !strings.Contains(err.Error(), want) || other.count(path) != 1 {
+		if ids != nil || err == nil || !strings.Contains(hints.Render(err), want) || other.count(path) != 1 {
 			t.Errorf("got %q and %v after %d requests, want %q", ids, err, other.count(path), want)
 		}
 	}

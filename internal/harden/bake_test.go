@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -131,7 +132,7 @@ func spec(t *testing.T) Spec {
 		Accounts: []string{"vault"},
 		Name:     "test", Version: "1.0.0",
 		Execute: func(script string, _ bool) (string, error) { return "sh " + script, nil },
-		Log:     slog.New(slog.NewTextHandler(testLog{t}, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Log:     slog.New(hints.NewTextHandler(testLog{t}, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
 }
 

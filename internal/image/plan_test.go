@@ -237,7 +237,7 @@ func TestExplainArchive(t *testing.T) {
 		"E: something else":                                                                 "apt-get: exit status 1: E: something else",
 	} {
 		err := explainArchive(&toolError{Tool: "apt-get", Output: said, Err: errors.New("exit status 1")}, goodSpec())
-		if !strings.HasPrefix(err.Error(), want) {
+		if !strings.HasPrefix(hints.Render(err), want) {
 			t.Errorf("apt said %q, the error is %q", said, err)
 		}
 	}
@@ -348,7 +348,7 @@ func TestInspectBinary(t *testing.T) {
 		"cannot read the binary to install as /usr/bin/x":  {Source: filepath.Join(dir, "missing")},
 	} {
 		b.Path = "/usr/bin/x"
-		if _, err := inspectBinary(AMD64, b); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := inspectBinary(AMD64, b); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

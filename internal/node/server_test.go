@@ -204,7 +204,7 @@ func TestMistakesAroundTheServerBlockKeepTheirLines(t *testing.T) {
 		"server {\nui = true\n":         "unclosed",
 		"server {\n\"é\" = 1\n}\nx = 1": fmt.Sprintf(":%d: unknown key \"x\"", line+3),
 	} {
-		if _, err := node.Parse("node.hcl", []byte(top+text), image); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := node.Parse("node.hcl", []byte(top+text), image); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
 	}

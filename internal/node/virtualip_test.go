@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -18,7 +19,7 @@ func TestVirtualIPs(t *testing.T) {
 		config, err := node.Parse("node.hcl", []byte(good+"virtual_ips = ["+list+"]\n"), image)
 		switch {
 		case want != "":
-			if err == nil || !strings.Contains(err.Error(), want) {
+			if err == nil || !strings.Contains(hints.Render(err), want) {
 				t.Errorf("%s: %v, want an error with %q", list, err, want)
 			}
 		case err != nil:

@@ -86,7 +86,7 @@ func TestClientCertificate(t *testing.T) {
 	client := serve(t, handler, func(o *Options) {
 		o.Certificate = func() (*tls.Certificate, error) { return nil, errors.New("no such file") }
 	})
-	if err := client.Read(t.Context(), "sys/leader", nil, nil); err == nil || !strings.Contains(err.Error(), "no such file") {
+	if err := client.Read(t.Context(), "sys/leader", nil, nil); err == nil || !strings.Contains(hints.Render(err), "no such file") {
 		t.Errorf("a certificate that cannot be loaded: %v", err)
 	}
 }

@@ -107,7 +107,7 @@ func TestServeIdentifiesTheTPM(t *testing.T) {
 		"cannot decrypt":               {Index: attest.IndexECC, Credential: []byte{1}, Seed: []byte{1}},
 	} {
 		for range 4 { // A TPM has room for three keys and three sessions, so this finds a leak.
-			if _, err := attest.RequestIdentity(t.Context(), path, &c); err == nil || !strings.Contains(err.Error(), want) {
+			if _, err := attest.RequestIdentity(t.Context(), path, &c); err == nil || !strings.Contains(hints.Render(err), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const second = time.Second
@@ -60,7 +62,7 @@ func TestMeasureFails(t *testing.T) {
 		"started after the boot had":    {"vault.service": {Begun: 20 * second, Done: 21 * second}}, // again, like the agent
 		"connection reset":              {"vault.service": {Begun: 2 * second, Done: 3 * second, After: []string{"broken.service"}}},
 	} {
-		if _, err := Measure(t.Context(), Manager{Userspace: second, Finish: 4 * second}, "vault.service", units(all)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Measure(t.Context(), Manager{Userspace: second, Finish: 4 * second}, "vault.service", units(all)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}

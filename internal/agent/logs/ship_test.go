@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
@@ -236,7 +237,7 @@ func TestBacklogThatCannotBeTold(t *testing.T) {
 	} {
 		put(state, text)
 		b, err := ReadBacklog(journal, state)
-		if want == "" && (err != nil || b.Shipped.IsZero()) || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if want == "" && (err != nil || b.Shipped.IsZero()) || want != "" && (err == nil || !strings.Contains(hints.Render(err), want)) {
 			t.Errorf("%q: %+v, %v", text, b, err)
 		}
 	}

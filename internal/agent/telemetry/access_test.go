@@ -113,7 +113,7 @@ func TestAccessMistakes(t *testing.T) {
 		t.Fatal("no error")
 	}
 	for _, want := range []string{`basic_auth: "a": not a bcrypt hash`, `basic_auth: "c": bcrypt cost 20 exceeds`, "client_ca: no PEM certificate found"} {
-		if !strings.Contains(err.Error(), want) {
+		if !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%q lacks %q", err, want)
 		}
 	}

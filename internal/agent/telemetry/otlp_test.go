@@ -25,6 +25,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -241,7 +242,7 @@ func TestOTLPHasWhatTheJournalHas(t *testing.T) {
 	log := &proctest.Log{}
 	e := verifiedNode()
 	j, _ := recorder()
-	pushes(t, e, o, j, slog.New(slog.NewTextHandler(log, nil)))
+	pushes(t, e, o, j, slog.New(hints.NewTextHandler(log, nil)))
 	eventually.True(t, "it listens", time.Minute, func() bool { c.mu.Lock(); defer c.mu.Unlock(); return len(c.metrics) > 0 })
 	if err := j.Report(document(nil)); err != nil {
 		t.Fatal(err)

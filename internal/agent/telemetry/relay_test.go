@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -22,7 +23,7 @@ func TestRelayDoesNotFeedItself(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		telemetry.Relay(ctx, address, address, slog.New(slog.NewTextHandler(&log, nil)))
+		telemetry.Relay(ctx, address, address, slog.New(hints.NewTextHandler(&log, nil)))
 	}()
 	server := must.Get(net.Dial("udp", address))
 	defer server.Close()

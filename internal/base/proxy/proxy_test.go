@@ -35,7 +35,7 @@ func TestTunnelLogsInAndExplainsARefusal(t *testing.T) {
 	}
 	for status, want := range map[string]string{"403": "proxy.no_proxy", "407": "proxy.credentials"} {
 		_, err := tunnel(t, "HTTP/1.0 "+status+" No\r\n\r\n")
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(hints.Render(err), "opensesame") {
+		if err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), "opensesame") {
 			t.Errorf("status %s: %v", status, err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
 )
 
@@ -135,7 +136,7 @@ func TestReadKeyRefuses(t *testing.T) {
 		"wrong passphrase": {locked.Bytes(), "sesame", "wrong passphrase"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := sign.ReadKey(tt.text, []byte(tt.passphrase), now); err == nil || !strings.Contains(err.Error(), tt.says) {
+			if _, err := sign.ReadKey(tt.text, []byte(tt.passphrase), now); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})
@@ -197,7 +198,7 @@ func TestReadKeyAsPeopleSaveIt(t *testing.T) {
 		"PEM":                    {"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "a PEM file, want an OpenPGP key"},
 		"message":                {strings.ReplaceAll(key, "PRIVATE KEY BLOCK", "MESSAGE"), `armored block "PGP MESSAGE", want a key`},
 	} {
-		if _, err := sign.ReadKey([]byte(tt.text), nil, now); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if _, err := sign.ReadKey([]byte(tt.text), nil, now); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want an error that says %q", name, err, tt.says)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -38,7 +39,7 @@ func TestDocument(t *testing.T) {
 		"{\"at\": \"2027-01-31 12:00\"}":   `"2027-01-31 12:00" is not a time of RFC 3339`,
 		"{\"a\": 1, \"c\": \"Z\xfcrich\"}": "line 1: the text is not UTF-8",
 	} {
-		if err := strictjson.Document([]byte(content), new(document)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := strictjson.Document([]byte(content), new(document)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%q: %v, want %s", content, err, want)
 		}
 	}

@@ -113,7 +113,7 @@ func TestMistakesNameFileAndLine(t *testing.T) {
 			if err == nil {
 				t.Fatal("accepted")
 			}
-			if !strings.Contains(err.Error(), c.place) || !strings.Contains(err.Error(), c.says) {
+			if !strings.Contains(err.Error(), c.place) || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("got %q, want it to name %q and say %q", err, c.place, c.says)
 			}
 		})
@@ -148,7 +148,7 @@ func TestProfileMistakesAreAllTold(t *testing.T) {
 	}
 	_, err = c.Compile(control.Profile{Server: "etcd", Platform: "moon", Layout: "sealed", Distribution: "debian/trixie", Parameters: map[string]string{"sise": "2"}})
 	for _, want := range []string{`server "etcd"`, `platform "moon"`, `unknown parameter "sise"`} {
-		if err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%v does not say %s", err, want)
 		}
 	}
@@ -223,7 +223,7 @@ func TestResourcesHaveConditions(t *testing.T) {
 		"neither a scalar nor a list":         strings.Replace(variants, "when: {family: rhel}", "when: {family: {a: b}}", 1),
 		"must be a kind with its fields":      strings.Replace(variants, "when: {family: rhel}", "absent: {path: /x}", 1),
 	} {
-		if _, err := baseline.Parse(family("memory.yaml", text), nil); err == nil || !strings.Contains(err.Error(), strings.TrimSpace(says)) || !strings.Contains(err.Error(), "memory.yaml:") {
+		if _, err := baseline.Parse(family("memory.yaml", text), nil); err == nil || !strings.Contains(hints.Render(err), strings.TrimSpace(says)) || !strings.Contains(hints.Render(err), "memory.yaml:") {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}
@@ -284,7 +284,7 @@ func TestMistakesOfTheGuideNameFileAndLine(t *testing.T) {
 			}
 			files["guide.yaml"].Data = []byte(text)
 			_, err := baseline.Parse(files, nil)
-			if err == nil || !strings.Contains(err.Error(), c.place) || !strings.Contains(err.Error(), c.says) {
+			if err == nil || !strings.Contains(err.Error(), c.place) || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("got %v, want it to name %q and say %q", err, c.place, c.says)
 			}
 		})

@@ -108,7 +108,7 @@ func TestParameterDeclarations(t *testing.T) {
 		if text == good {
 			t.Fatal("the case changes nothing")
 		}
-		if err := parse(t, text); err == nil || !strings.Contains(err.Error(), c[1]) {
+		if err := parse(t, text); err == nil || !strings.Contains(hints.Render(err), c[1]) {
 			t.Errorf("%s: got %v, want %q", name, err, c[1])
 		}
 	}
@@ -170,7 +170,7 @@ func TestListParameterStandsInAListOnly(t *testing.T) {
 		"in a title":             {"title: An example", "title: Of ${networks}"},
 	} {
 		text := strings.Replace(lists, edit[0], edit[1], 1)
-		if _, err := compileList(t, text, nil); err == nil || !strings.Contains(hints.Render(err), "is a list") || !strings.Contains(err.Error(), "memory.yaml:") {
+		if _, err := compileList(t, text, nil); err == nil || !strings.Contains(hints.Render(err), "is a list") || !strings.Contains(hints.Render(err), "memory.yaml:") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

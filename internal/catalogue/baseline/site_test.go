@@ -168,7 +168,7 @@ func TestASiteControlCannotOverrideOurs(t *testing.T) {
 	must.NoError(t, err)
 	_, err = c.Compile(checktest.Profile())
 	for _, want := range []string{"site.yaml:21:", "acme-swap-quiet", "kernel-keys-restricted", "sysctl:kernel.sysrq", "kernel.yaml:"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%v does not name %s", err, want)
 		}
 	}

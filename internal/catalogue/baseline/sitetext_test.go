@@ -54,7 +54,7 @@ func TestAnOverlayHoldsNoBaselineThatANodeCannotRead(t *testing.T) {
 	if _, err := with(fits).Overlay(); err != nil {
 		t.Errorf("the largest baseline that a node reads: %v", err)
 	}
-	if _, err := with(fits + 1).Overlay(); err == nil || !strings.Contains(hints.Render(err), "4 MiB") || !strings.Contains(err.Error(), "blocked-list") {
+	if _, err := with(fits + 1).Overlay(); err == nil || !strings.Contains(hints.Render(err), "4 MiB") || !strings.Contains(hints.Render(err), "blocked-list") {
 		t.Errorf("got %v, want the limit and the largest control", err)
 	}
 }

@@ -62,7 +62,7 @@ func TestYAMLIsReadAsMeant(t *testing.T) {
 		"text: " + strings.Repeat("a", 2<<20):  "site.yaml: larger than 2 MiB",
 		strings.Repeat("[", 20000):             "exceeded max depth",
 	} {
-		if got, err := read(content); err == nil || !strings.HasPrefix(hints.Render(err), want) && !strings.Contains(err.Error(), "max depth") {
+		if got, err := read(content); err == nil || !strings.HasPrefix(hints.Render(err), want) && !strings.Contains(hints.Render(err), "max depth") {
 			t.Errorf("%.60q: %+v, %v\nwant %s", content, got, err, want)
 		}
 	}

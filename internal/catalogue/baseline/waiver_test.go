@@ -139,7 +139,7 @@ func TestDecodeRefusesWaiversThatMeanNothing(t *testing.T) {
 		if text == string(j) {
 			t.Fatalf("%s: the case changes nothing", says)
 		}
-		if _, _, err := baseline.DecodeBytes([]byte(text)); err == nil || !strings.Contains(err.Error(), says) {
+		if _, _, err := baseline.DecodeBytes([]byte(text)); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 )
 
@@ -61,7 +62,7 @@ func TestFindNamesTheWayOut(t *testing.T) {
 		"unknown of sealed": {"sealed", "debian/sid", "not one of debian/trixie, debian/bookworm"},
 		"unknown layout":    {"floating", "debian/trixie", "immutable, installed"},
 	} {
-		if _, err := distribution.Find(c.layout, c.id); err == nil || !strings.Contains(err.Error(), c.says) {
+		if _, err := distribution.Find(c.layout, c.id); err == nil || !strings.Contains(hints.Render(err), c.says) {
 			t.Errorf("%s: got %v, want %q", name, err, c.says)
 		}
 	}

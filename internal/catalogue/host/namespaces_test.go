@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -67,7 +68,7 @@ func TestNamespacesThatCannotBeRead(t *testing.T) {
 			if c.says == "" && (err != nil || len(methods) != 2) {
 				t.Errorf("the root namespace alone: %+v, %v", methods, err)
 			}
-			if c.says != "" && (err == nil || !strings.Contains(err.Error(), c.says)) {
+			if c.says != "" && (err == nil || !strings.Contains(hints.Render(err), c.says)) {
 				t.Errorf("%+v, %v", methods, err)
 			}
 		})

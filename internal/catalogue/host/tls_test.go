@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -192,7 +193,7 @@ func TestTLSListenerThatCannotBeAsked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
-			if seen, err := liveWith(t, c.files).TLSListener(ctx, c.address, "/ca.crt"); err == nil || !strings.Contains(err.Error(), c.says) {
+			if seen, err := liveWith(t, c.files).TLSListener(ctx, c.address, "/ca.crt"); err == nil || !strings.Contains(hints.Render(err), c.says) {
 				t.Errorf("%+v, %v", seen, err)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -222,7 +223,7 @@ func TestReadJSONRefuses(t *testing.T) {
 		"no time of a run": {`{"schema": "strongroom.report/v1", "verdict": "pass", "seconds": 1e300}`, `seconds: 1e+300`},
 		"no known outcome": {`{"schema": "strongroom.report/v1", "controls": [{"outcome": "fine"}]}`, `unknown outcome "fine"`},
 	} {
-		if d, err := report.ReadJSON(strings.NewReader(c.in)); err == nil || !strings.Contains(err.Error(), c.want) {
+		if d, err := report.ReadJSON(strings.NewReader(c.in)); err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: read %+v, error %v, want %s", name, d, err, c.want)
 		}
 	}

@@ -229,7 +229,7 @@ func TestValidateRefusesNonsense(t *testing.T) {
 		switch {
 		case c.want == "" && err != nil:
 			t.Errorf("%s: %v", c.res.Key(), err)
-		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
+		case c.want != "" && (err == nil || !strings.Contains(hints.Render(err), c.want)):
 			t.Errorf("%s: got %v, want %q in it", c.res.Key(), err, c.want)
 		}
 	}

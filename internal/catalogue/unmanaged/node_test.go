@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
@@ -36,7 +37,7 @@ func TestNode(t *testing.T) {
 				passed++
 			case o.Outcome == control.Fail && (reason == "" || o.Got != reason):
 				t.Errorf("%s: %s: want %s, got %s", id, o.Source, o.Want, o.Got)
-			case o.Outcome == control.Unknown && !errors.Is(o.Err, host.ErrNotRecorded) && (reason == "" || !strings.Contains(o.Err.Error(), reason)):
+			case o.Outcome == control.Unknown && !errors.Is(o.Err, host.ErrNotRecorded) && (reason == "" || !strings.Contains(hints.Render(o.Err), reason)):
 				t.Errorf("%s: %s: %v", id, o.Source, o.Err)
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 const heartbeatTimeout = 10 * time.Minute
@@ -93,7 +95,7 @@ func (i *instance) Prospect(context.Context) Prospect {
 func (i *instance) run(t *testing.T, d time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
-	Launch(ctx, LaunchOptions{Cloud: i, Node: i, Log: slog.New(slog.NewTextHandler(&i.log, nil))})
+	Launch(ctx, LaunchOptions{Cloud: i, Node: i, Log: slog.New(hints.NewTextHandler(&i.log, nil))})
 }
 
 func (i *instance) expect(t *testing.T, waits bool, completed ...Target) {

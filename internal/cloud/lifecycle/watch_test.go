@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // fakeCloud returns one notice or error after the other, the last one repeatedly.
@@ -67,7 +69,7 @@ func watched(t *testing.T, p *fakeCloud, limit time.Duration, retire func(contex
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	Watch(ctx, Options{
-		Cloud: p, Leave: leave, Retire: retire, HasJoined: func() bool { return p.joined }, Log: slog.New(slog.NewTextHandler(&p.log, nil)),
+		Cloud: p, Leave: leave, Retire: retire, HasJoined: func() bool { return p.joined }, Log: slog.New(hints.NewTextHandler(&p.log, nil)),
 		Report: func(s Status) {
 			events = append(events, strings.TrimSuffix(fmt.Sprintf("%s: %s", s.State, s.Reason), ": "))
 		},

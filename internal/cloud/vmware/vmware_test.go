@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
@@ -106,7 +107,7 @@ func TestReportsWhatCannotBeRead(t *testing.T) {
 		"larger than 1 MiB":  with(map[string]string{"userdata": strings.Repeat("a", maxReply)}),
 		"does not answer":    func(*registers) { panic("a fault") },
 	} {
-		if _, err := read(h, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(h, nil); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -60,7 +61,7 @@ func TestLockStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &run{Options: Options{Identity: node.Identity{NodeID: "n1"}, LockStore: c.store}, config: &node.Bootstrap{}}
 			err := r.claim(t.Context())
-			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(hints.Render(err), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 			if err == nil && string(c.store.content) != "n1" {

@@ -1,11 +1,11 @@
 package quorum
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -38,7 +38,7 @@ func TestCanGiveUp(t *testing.T) {
 			s.Members = append(s.Members, Member{server, vault.AutopilotServer{Healthy: letter < 'a'}})
 		}
 		err := s.SafeToDestroy("a", c.keep, c.holdings)
-		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+		if (err == nil) != (c.want == "") || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 )
 
@@ -160,7 +161,7 @@ func TestHolderThatWasFrozenDoesNotAct(t *testing.T) {
 		frozen, other := departure(c, "a"), departure(c, "b")
 		frozen.StepDown = func(ctx context.Context) error {
 			c.Change(func() { c.Active = "c" })
-			if err := other.Run(ctx, nothing); err == nil || !strings.Contains(err.Error(), "a is leaving") {
+			if err := other.Run(ctx, nothing); err == nil || !strings.Contains(hints.Render(err), "a is leaving") {
 				t.Errorf("while the lock is held: %v", err)
 			}
 			time.Sleep(DefaultExpiry)

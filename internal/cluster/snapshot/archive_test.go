@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // made is an archive as hashicorp/raft-snapshot writes it, with what a test changes.
@@ -147,7 +149,7 @@ func TestVerifyRefuses(t *testing.T) {
 	} {
 		m := usual()
 		change(m)
-		if _, err := Verify(bytes.NewReader(m.bytes(t))); err == nil || !strings.Contains(err.Error(), reason) {
+		if _, err := Verify(bytes.NewReader(m.bytes(t))); err == nil || !strings.Contains(hints.Render(err), reason) {
 			t.Errorf("%s: got %v", reason, err)
 		}
 	}

@@ -174,7 +174,7 @@ func TestAzureBlobFails(t *testing.T) {
 // An error names the role or the container that is missing, or what protects the blob.
 func TestAzureBlobErrors(t *testing.T) {
 	b := newBlobs(t)
-	if _, err := b.sink("eyJ.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "AuthorizationPermissionMismatch") || !strings.Contains(hints.Render(err), "Storage Blob Data Contributor") || strings.Contains(hints.Render(err), "eyJ") {
+	if _, err := b.sink("eyJ.other").List(t.Context()); err == nil || !strings.Contains(hints.Render(err), "AuthorizationPermissionMismatch") || !strings.Contains(hints.Render(err), "Storage Blob Data Contributor") || strings.Contains(hints.Render(err), "eyJ") {
 		t.Errorf("another token: %v", err)
 	}
 	for _, c := range []struct {

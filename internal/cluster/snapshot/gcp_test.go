@@ -234,7 +234,7 @@ func TestGCPBucketFails(t *testing.T) {
 // An error names the permission that is missing, or what protects the object.
 func TestGCPBucketErrors(t *testing.T) {
 	g := newFakeGCP(t)
-	if _, err := g.sink("ya29.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "authError") || !strings.Contains(hints.Render(err), "hint: grant the instance's service account storage.objects") || strings.Contains(hints.Render(err), "ya29") {
+	if _, err := g.sink("ya29.other").List(t.Context()); err == nil || !strings.Contains(hints.Render(err), "authError") || !strings.Contains(hints.Render(err), "hint: grant the instance's service account storage.objects") || strings.Contains(hints.Render(err), "ya29") {
 		t.Errorf("another token: %v", err)
 	}
 	g.before = func(w http.ResponseWriter, _ *http.Request) bool {

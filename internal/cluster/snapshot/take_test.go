@@ -19,6 +19,7 @@ import (
 	"filippo.io/age"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -192,7 +193,7 @@ func TestNeverCounted(t *testing.T) {
 		}
 		sink := File{filepath.Join(t.TempDir(), "made")}
 		r, err := taker(t, source, key(t), sink).Run(t.Context(), false)
-		if err == nil || !strings.Contains(err.Error(), reason) || !r.Sinks[0].Taken.IsZero() || r.Sinks[0].Error == "" {
+		if err == nil || !strings.Contains(hints.Render(err), reason) || !r.Sinks[0].Taken.IsZero() || r.Sinks[0].Error == "" {
 			t.Errorf("%s: %+v, %v", reason, r, err)
 		}
 		empty(t, sink)
@@ -262,7 +263,7 @@ func TestOneSinkFails(t *testing.T) {
 		bad.File = File{t.TempDir()}
 		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, k, bad, good)
 		r, err := tk.Run(t.Context(), false)
-		if err == nil || !strings.Contains(err.Error(), strings.TrimSpace(reason)) || r.Sinks[0].Error == "" || !r.Sinks[0].Taken.IsZero() || r.Sinks[1].Error != "" || r.Sinks[1].Taken.IsZero() {
+		if err == nil || !strings.Contains(hints.Render(err), strings.TrimSpace(reason)) || r.Sinks[0].Error == "" || !r.Sinks[0].Taken.IsZero() || r.Sinks[1].Error != "" || r.Sinks[1].Taken.IsZero() {
 			t.Errorf("%s: %+v, %v", reason, r, err)
 		}
 		opened(t, good, r.Sinks[1].Archive, k)

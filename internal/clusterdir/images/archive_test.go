@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -73,7 +73,7 @@ func TestUnpackRefusesAnythingButTheSignedImage(t *testing.T) {
 		v := newImage(t, 100)
 		archive := archiveOf(t, v)
 		spoil(&v, archive)
-		if err := unpack(t.Context(), archive, t.TempDir(), v); !strings.Contains(fmt.Sprint(err), want) {
+		if err := unpack(t.Context(), archive, t.TempDir(), v); !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

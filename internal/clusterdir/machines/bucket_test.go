@@ -2,13 +2,13 @@ package machines
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -67,7 +67,7 @@ func TestBucketThatTheNodesCouldNotUseIsRefused(t *testing.T) {
 		"backup-store=https://acme.s3.eu-west-1.amazonaws.com backup-region=eu-west-2": "in the region eu-west-1",
 		"backup-store=s3://acme backup-store-ca=bucket.go":                             "no PEM certificate",
 	} {
-		if _, err := draftWithBucket(answers); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := draftWithBucket(answers); !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", answers, err, want)
 		}
 	}

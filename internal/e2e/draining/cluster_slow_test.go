@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -145,7 +146,7 @@ func (c *testCluster) startAgent(t *testing.T, product server.Product, m *member
 		ServerAddr:  m.server.URL,
 		Interval:    agent.DefaultInterval,
 		Notify:      func(string) error { return nil },
-		Log:         slog.New(slog.NewTextHandler(&log, nil)),
+		Log:         slog.New(hints.NewTextHandler(&log, nil)),
 	}
 	must.NoError(t, os.WriteFile(m.options.Identity, must.Get(json.Marshal(m.identity)), 0o600))
 	must.NoError(t, telemetry.WriteReport(m.options.ReportPath, passing(control.StageBoot)))

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab"
 	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
@@ -38,7 +39,7 @@ func TestLifeOfAClusterInQEMU(t *testing.T) {
 	dir := o.dir + "/machines"
 	must.NoError(t, os.Mkdir(dir, 0o755))
 	rack, err := emptyrack.Start(t.Context(), emptyrack.Options{Machines: 6, TPM: true, DiskBytes: 20 << 30, Password: bmcPassword,
-		Dir: dir, Log: slog.New(slog.NewTextHandler(o.output, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+		Dir: dir, Log: slog.New(hints.NewTextHandler(o.output, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	must.NoError(t, err)
 	defer rack.Close()
 	defer showConsoles(t, rack)

@@ -69,7 +69,7 @@ type reloaded struct {
 
 func newReloaded(t *testing.T, random *rand.Rand) *reloaded {
 	n := &reloaded{enrollee: newEnrollee(t), random: random, source: map[string]string{}, intended: map[string]string{}}
-	n.options.Log = slog.New(slog.NewTextHandler(&n.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	n.options.Log = slog.New(hints.NewTextHandler(&n.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	operators, admin := newAdmin(t)
 	n.admin = must.Get(tls.X509KeyPair(admin.Certificate, admin.Key))
 	n.provide(node.CredentialOperatorCA, operators.Certificate)

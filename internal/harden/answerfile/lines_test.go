@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // The values are those that the installer of Debian 12 reads.
@@ -32,7 +34,7 @@ func TestPreseedLines(t *testing.T) {
 		"\n\nd-i a/b string \\": "line 3: nothing after the backslash",
 		"  # comment":           "line 1: the installer takes a comment only without blanks before the #",
 	} {
-		if lines, wrong := preseedLines(text); len(wrong) != 1 || !strings.Contains(wrong[0].Error(), want) {
+		if lines, wrong := preseedLines(text); len(wrong) != 1 || !strings.Contains(hints.Render(wrong[0]), want) {
 			t.Errorf("%q: %+v, %v, want %s", text, lines, wrong, want)
 		}
 	}

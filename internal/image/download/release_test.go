@@ -346,7 +346,7 @@ func TestRequestsThatMakeNoSense(t *testing.T) {
 	for name, tt := range tests {
 		r := good
 		tt.change(&r)
-		if err := r.Check(); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if err := r.Check(); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want %q", name, err, tt.says)
 		}
 	}
@@ -406,7 +406,7 @@ func TestTarRefusals(t *testing.T) {
 		if err := os.WriteFile(file, archive, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if err := extractTar(file, "bao", 4<<10, io.Discard); err == nil || !strings.Contains(err.Error(), says) {
+		if err := extractTar(file, "bao", 4<<10, io.Discard); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}

@@ -3,6 +3,8 @@ package download
 import (
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestSumsAreReadAsSha256sumReadsThem(t *testing.T) {
@@ -26,7 +28,7 @@ func TestSumsAreReadAsSha256sumReadsThem(t *testing.T) {
 		"# SUM  bao.zip\n":           "no checksum",
 		"SHA3-256 (bao.zip) = SUM\n": "line 1: want a SHA-256",
 	} {
-		if _, err := find(text); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := find(text); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%q: got %v, want %q", text, err, says)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cavaliergopher/cpio"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -96,7 +97,7 @@ func TestTheBakeNamesWhatTheInstallerLacks(t *testing.T) {
 	} {
 		files := tree()
 		files["usr/sbin/nft"] = file
-		if _, err := selectFrom(files); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := selectFrom(files); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("the error is %v, want %q", err, want)
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/leaks"
 )
 
@@ -271,7 +272,7 @@ func TestAllowances(t *testing.T) {
 		{leaks.Allowance{Path: "/opt/two", Kind: "github-pat", Reason: "r"}, "matches 2 findings"},
 	} {
 		found, err := leaks.Scan(t.Context(), tree, []leaks.Allowance{c.allow})
-		if err == nil || !strings.Contains(err.Error(), c.says) {
+		if err == nil || !strings.Contains(hints.Render(err), c.says) {
 			t.Errorf("%+v: error %v, want %q", c.allow, err, c.says)
 		}
 		if len(found) != len(all) {

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/measure/measuretest"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
@@ -145,7 +146,7 @@ func TestNewPolicyKeyRefuses(t *testing.T) {
 		"weak":           {secureboottest.Key(t, 1024), "key size 1024"},
 		"too large":      {secureboottest.Key(t, 3072), "key size 3072"},
 	} {
-		if _, err := measure.NewPolicyKey(tt.key); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if _, err := measure.NewPolicyKey(tt.key); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want an error that says %q", name, err, tt.says)
 		}
 	}

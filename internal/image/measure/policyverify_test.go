@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 )
@@ -56,7 +57,7 @@ func TestVerifyPolicies(t *testing.T) {
 		"no key":           {nil, good, values("257.13"), "not a PEM key"},
 		"no policies":      {public(key), nil, values("257.13"), ".pcrsig: unexpected end"},
 	} {
-		if _, err := measure.VerifyPolicies(tt.public, tt.policies, tt.values); err == nil || !strings.Contains(err.Error(), tt.says) {
+		if _, err := measure.VerifyPolicies(tt.public, tt.policies, tt.values); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 			t.Errorf("%s: got %v, want %q", name, err, tt.says)
 		}
 	}

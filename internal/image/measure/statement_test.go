@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func statement() Statement {
@@ -63,7 +65,7 @@ func TestParseRefuses(t *testing.T) {
 		"missing or duplicate kernel name": {`{"schema": "` + Schema + `", "kernels": [{"name": ""}]}`, "missing or duplicate kernel name"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Parse([]byte(tt.text)); err == nil || !strings.Contains(err.Error(), tt.says) {
+			if _, err := Parse([]byte(tt.text)); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})

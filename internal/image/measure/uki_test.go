@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/measure/measuretest"
 )
@@ -98,7 +99,7 @@ func TestReadImageRefuses(t *testing.T) {
 		"a kernel more": {measuretest.Program(stub, linux, linux), "duplicate section .linux"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := measure.ReadImage(bytes.NewReader(tt.program)); err == nil || !strings.Contains(err.Error(), tt.says) {
+			if _, err := measure.ReadImage(bytes.NewReader(tt.program)); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})

@@ -173,7 +173,7 @@ func TestBundleRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir, m := bundle(t, nil)
 			c.break_(t, dir, m)
-			if _, err := netboot.Verify(t.Context(), os.DirFS(dir)); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := netboot.Verify(t.Context(), os.DirFS(dir)); err == nil || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("error %v, want one about %q", err, c.want)
 			}
 		})
@@ -322,7 +322,7 @@ func TestHandler(t *testing.T) {
 	}
 	defer root.Close()
 	var log bytes.Buffer
-	server := httptest.NewServer(netboot.Handler(root, m, slog.New(slog.NewTextHandler(&log, nil))))
+	server := httptest.NewServer(netboot.Handler(root, m, slog.New(hints.NewTextHandler(&log, nil))))
 	defer server.Close()
 	get := func(method, path, ranges string) (int, string, http.Header) {
 		r, err := http.NewRequestWithContext(t.Context(), method, server.URL+path, nil)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 var machine = Machine{
@@ -80,7 +82,7 @@ func TestDiskRefusesADamagedArchive(t *testing.T) {
 		"truncated":               good[:len(good)-1530],
 		"after the disk":          append(good[:len(good)-1024:len(good)-1024], good...),
 	} {
-		if _, err := Disk(t.Context(), section(archive)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Disk(t.Context(), section(archive)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want an error with %s", err, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 )
 
@@ -41,7 +42,7 @@ func TestInventoryComesBackFromBothFormats(t *testing.T) {
 			"strongroom-imagebuild": "imagebuild did not write", "debian-13": "unsupported distribution", "pkg:deb/": "no packages",
 		} {
 			_, err := inventory(bytes.ReplaceAll(content, []byte(old), []byte("other")))
-			if err == nil || !strings.Contains(err.Error(), message) {
+			if err == nil || !strings.Contains(hints.Render(err), message) {
 				t.Errorf("%s without %s: got %v, want %q", name, old, err, message)
 			}
 		}

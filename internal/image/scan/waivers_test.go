@@ -10,6 +10,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/scan/feed"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -54,7 +55,7 @@ func TestMistakesInWaiversNameTheirLine(t *testing.T) {
 		"":                                                                    "empty",
 	} {
 		_, err := parseWaivers("w.yaml", []byte(someWaivers+"  - "+entry))
-		if err == nil || !strings.Contains(err.Error(), "w.yaml:4") || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), "w.yaml:4") || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", entry, err, want)
 		}
 	}

@@ -144,7 +144,7 @@ func TestSignProgramRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			err := id.SignProgram(io.Discard, bytes.NewReader(tt.program))
-			if err == nil || !strings.Contains(err.Error(), tt.says) {
+			if err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})
@@ -174,7 +174,7 @@ func TestNewRefuses(t *testing.T) {
 		"another usage":       {key, &usage, secureboottest.Epoch, "digitalSignature"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := secureboot.New(tt.key, tt.certificate, tt.at); err == nil || !strings.Contains(err.Error(), tt.says) {
+			if _, err := secureboot.New(tt.key, tt.certificate, tt.at); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})

@@ -92,7 +92,7 @@ func machine(t *testing.T, creds node.Credentials) (configure.Options, *fakeFire
 		Root: root, Server: vault, Baked: baked, Credentials: nodetest.WriteCredentials(t, creds), Firewall: fw,
 		Resolve: func(string) (string, error) { return "https://10.0.2.15:8201", nil },
 		Now:     time.Now, Random: strings.NewReader(strings.Repeat("0123456789abcdef", 4)),
-		Log: slog.New(slog.NewTextHandler(log, nil)),
+		Log: slog.New(hints.NewTextHandler(log, nil)),
 	}, fw, log
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -67,7 +68,7 @@ func TestLogsOfAnotherImage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o, fw, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), withReceiver(logsBlock), "node.example"))
 			o.Baked.LogShipping, o.Baked.LogPort = c.ships, c.port
-			if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 			if fw.sets == nil {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -151,7 +152,7 @@ func TestRenewRefuses(t *testing.T) {
 			r.configure()
 			before, _ := r.shown()
 			r.offer(c.offer(r))
-			if done, err := r.renew(); err == nil || done.TLS || !strings.Contains(err.Error(), c.want) {
+			if done, err := r.renew(); err == nil || done.TLS || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("got %+v, %v; want an error with %q", done, err, c.want)
 			}
 			if server, agent := r.shown(); server != before || agent != before || r.reloads != 0 {

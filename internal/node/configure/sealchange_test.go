@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
@@ -30,7 +31,7 @@ seal "transit" {
 func TestTwoSealsHaveTheirOwnSecretsAndAreBothChecked(t *testing.T) {
 	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+twoSeals, "node.example", "127.0.0.1"))
 	put(t, o.Credentials, "strongroom.seal2.token", "new")
-	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "disabled seal: token") {
+	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(hints.Render(err), "disabled seal: token") {
 		t.Errorf("without the token of the old seal: %v", err)
 	}
 	put(t, o.Credentials, "strongroom.seal.token", "old")

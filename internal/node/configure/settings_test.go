@@ -27,7 +27,7 @@ const tokenFile = "run/vault/settings/consul-token.secret"
 func TestConsulTokenIsOnlyInItsFile(t *testing.T) {
 	o, b := withConsul.prepare(t, certtest.NewCA(t, certtest.Today()))
 	var log strings.Builder
-	o.Log = slog.New(slog.NewTextHandler(&log, nil))
+	o.Log = slog.New(hints.NewTextHandler(&log, nil))
 	elsewhere := configured(t, o, b) + read(t, o.Root, "run/hostcheck/node.json") + log.String()
 	if got := read(t, o.Root, tokenFile); got != consulToken || strings.Contains(elsewhere, consulToken) {
 		t.Errorf("the file contains %q, and the others:\n%s", got, elsewhere)

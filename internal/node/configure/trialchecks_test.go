@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -96,7 +97,7 @@ func TestReloadRefusesMaterialThatIsNotValidNow(t *testing.T) {
 			before := m.material()
 			spoil(m)
 			trial, err := m.try("", configure.Terms{})
-			if err == nil || !strings.Contains(err.Error(), want) || m.material() != before {
+			if err == nil || !strings.Contains(hints.Render(err), want) || m.material() != before {
 				t.Errorf("got %v; the material has changed: %t", err, m.material() != before)
 			}
 			if m.revert(trial); m.material() != before {
@@ -181,7 +182,7 @@ func TestReloadRefusesWhatIsKnownToShutSomebodyOut(t *testing.T) {
 		m.provide(node.CredentialConfig, good)
 		must.NoError(m.t, m.boot())
 		_, err := m.try(strings.Replace(good, c.old, c.new, 1), c.terms)
-		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+		if (err == nil) != (c.want == "") || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s for %s: got %v, want %q", c.new, c.old, err, c.want)
 		}
 		if s, _, _ := m.api(); c.want != "" && s.Block.Clients[0] != "192.0.2.9/32" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -56,7 +57,7 @@ func TestDownloadPrefersTheCompressedImageAndVerifiesIt(t *testing.T) {
 				return
 			}
 			_, triedAgain := errors.AsType[*install.SourceError](err)
-			if !triedAgain || !strings.Contains(err.Error(), c.err) || startable(d.content(t, 512)) {
+			if !triedAgain || !strings.Contains(hints.Render(err), c.err) || startable(d.content(t, 512)) {
 				t.Errorf("the error is %v", err)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/install/sanitize"
@@ -217,7 +218,7 @@ func TestWrongImage(t *testing.T) {
 			d := newDisk(t, 8<<20)
 			err := write(t, d, want, c.image)
 			var source *install.SourceError
-			if !errors.As(err, &source) || !strings.Contains(err.Error(), c.want) {
+			if !errors.As(err, &source) || !strings.Contains(hints.Render(err), c.want) {
 				t.Errorf("error %v, want a SourceError with %q", err, c.want)
 			}
 			if startable(d.content(t, 1<<20)) || stateOf(t, d) != datadisk.Unfinished {

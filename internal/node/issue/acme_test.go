@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -43,7 +44,7 @@ func TestRetryAfter(t *testing.T) {
 			} {
 				at = now.Add(c.after)
 				_, _, err := client.Certificate(t.Context(), node.Issuer{ACME: &node.ACMEIssuer{Directory: server.URL}}, reference.Reader{RootCAs: cas}, []string{"node.example"})
-				if err == nil || !strings.Contains(err.Error(), c.want) || requests != c.requests {
+				if err == nil || !strings.Contains(hints.Render(err), c.want) || requests != c.requests {
 					t.Errorf("after %s: %d requests, want %d: %v", c.after, requests, c.requests, err)
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -36,7 +37,7 @@ func TestReaderReadsFromSecretStores(t *testing.T) {
 			"this block cannot refer to the secret store": {},
 		} {
 			_, err := reader.Read(t.Context(), ref, 2)
-			if err == nil || !strings.Contains(err.Error(), "cannot read "+text+": "+want) {
+			if err == nil || !strings.Contains(hints.Render(err), "cannot read "+text+": "+want) {
 				t.Errorf("%s: %v, want an error with %q", text, err, want)
 			}
 		}

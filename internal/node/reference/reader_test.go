@@ -136,7 +136,7 @@ func TestReadOverHTTPS(t *testing.T) {
 		if string(got) != c.want || (err == nil) != (c.fails == "") {
 			t.Errorf("%s: got %q, %v", c.path, got, err)
 		}
-		if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
+		if err != nil && (!strings.Contains(hints.Render(err), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
 			t.Errorf("%s: error %q, want one with %q", c.path, err, c.fails)
 		}
 	}
@@ -223,7 +223,7 @@ func TestSealFile(t *testing.T) {
 			if string(got.Reveal()) != c.want || (err == nil) != (c.fails == "") {
 				t.Errorf("got %q, %v", got.Reveal(), err)
 			}
-			if err != nil && (!strings.Contains(err.Error(), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
+			if err != nil && (!strings.Contains(hints.Render(err), c.fails) || strings.Contains(hints.Render(err), "PLANTED")) {
 				t.Errorf("error %q, want one with %q", err, c.fails)
 			}
 		})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -24,7 +25,7 @@ func TestSecretStaysSecret(t *testing.T) {
 
 	var log bytes.Buffer
 	slog.New(slog.NewJSONHandler(&log, nil)).Info("m", "secret", s, "exported", exported, "credentials", node.Credentials{Material: reference.Material{Key: s}})
-	slog.New(slog.NewTextHandler(&log, nil)).Info("m", "secret", s, "hidden", hidden, "exported", exported)
+	slog.New(hints.NewTextHandler(&log, nil)).Info("m", "secret", s, "hidden", hidden, "exported", exported)
 	encoded, err := json.Marshal(map[string]any{"secret": s, "exported": exported})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -36,7 +37,7 @@ var old, next = imageOf(1), imageOf(2)
 
 func newMachine(t *testing.T) *machine {
 	m := &machine{Node: Node{Root: t.TempDir()}, t: t, servers: map[string]string{old.RootHash: "1.21.1"}}
-	m.log = slog.New(slog.NewTextHandler(&m.console, nil))
+	m.log = slog.New(hints.NewTextHandler(&m.console, nil))
 	m.put(EntriesDir+"/"+FirstEntry(old.RootHash), old.RootHash)
 	must.NoError(m.t, m.boot(old))
 	must.NoError(m.t, m.accept())

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -13,7 +14,7 @@ func releasedMachine(t *testing.T, name string) *machine {
 	dir := "14af6f49/slots/" + name
 	m := &machine{Node: Node{Root: surface.Directory(t, dir)}, t: t}
 	m.servers = map[string]string{old.RootHash: "1.21.1", next.RootHash: "1.20.9"}
-	m.log = slog.New(slog.NewTextHandler(&m.console, nil))
+	m.log = slog.New(hints.NewTextHandler(&m.console, nil))
 	surface.Whole(t, dir+"/var/lib/hostcheck/slots/state.json", m.state())
 	return m
 }

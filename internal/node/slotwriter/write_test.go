@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
@@ -185,7 +186,7 @@ func TestImageThatDiffersFromItsStatementIsNotStaged(t *testing.T) {
 	} {
 		m, image := slotwritertest.NewMachine(t, first, 512, 1), slotwritertest.NewImage(t, "2", small)
 		spoil(m, image)
-		if err := m.Stage(t.Context(), image.Parts(), slotwriter.Insist{}); err == nil || !strings.Contains(err.Error(), want) {
+		if err := m.Stage(t.Context(), image.Parts(), slotwriter.Insist{}); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		if m.Node.Arm(image.RootHash, false) == nil {

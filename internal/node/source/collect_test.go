@@ -41,7 +41,7 @@ type seeded struct {
 
 func newSeeded(t *testing.T) *seeded {
 	m := &seeded{t: t}
-	m.Sources = &Sources{Root: t.TempDir(), Log: slog.New(slog.NewTextHandler(&m.log, nil))}
+	m.Sources = &Sources{Root: t.TempDir(), Log: slog.New(hints.NewTextHandler(&m.log, nil))}
 	m.put("/run/hostcheck/.keep", nil)
 	m.attach("vda", make([]byte, 64<<10))
 	return m
@@ -206,7 +206,7 @@ func TestTwoSeedsComplementEachOtherOrConflict(t *testing.T) {
 	}
 	m.attach("sdb", m.image(texts{"network-config": strings.Replace(staticNet, ".7", ".9", 1)}, nil))
 	m.finds("cidata@sr1:node.hcl")
-	if _, _, _, err := m.Offline(t.Context()); err == nil || !strings.Contains(err.Error(), "another network") {
+	if _, _, _, err := m.Offline(t.Context()); err == nil || !strings.Contains(hints.Render(err), "another network") {
 		t.Errorf("two networks: %v", err)
 	}
 	m.attach("sdb", m.image(texts{node.CredentialKey: "other"}, nil))
@@ -221,7 +221,7 @@ func TestUnusableNetworkDataAreReportedTogetherWithNodeHCL(t *testing.T) {
 	m.attach("sr0", m.image(texts{seed.Config: seedHCL, "network-config": badNet}, nil))
 	m.finds("cidata@sr0:node.hcl")
 	d, n, source, err := m.Offline(t.Context())
-	if d.Content == nil || n != nil || source != "cidata@sr0" || err == nil || !strings.Contains(err.Error(), "bridges") {
+	if d.Content == nil || n != nil || source != "cidata@sr0" || err == nil || !strings.Contains(hints.Render(err), "bridges") {
 		t.Errorf("node.hcl %q, network %v from %q, error %v", d.Content, n, source, err)
 	}
 }

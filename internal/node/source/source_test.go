@@ -44,7 +44,7 @@ func newMachine(t *testing.T) *machine {
 		Root: t.TempDir(), Credentials: t.TempDir(),
 		MetadataEgress: []netip.Prefix{netip.MustParsePrefix("169.254.169.254/32"), netip.MustParsePrefix("fd00:ec2::254/128")},
 		Fetcher:        fetch.Fetcher{Dial: m.net.Dial, Lookup: fetchtest.Lookup("config.example", "192.0.2.1")},
-		Log:            slog.New(slog.NewTextHandler(m.logs, nil)),
+		Log:            slog.New(hints.NewTextHandler(m.logs, nil)),
 	}
 	m.put("proc/cmdline", "console=ttyS0 quiet\n")
 	m.put("sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c", "\x06\x00\x00\x00\x00")

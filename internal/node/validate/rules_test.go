@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
@@ -116,7 +117,7 @@ func TestCredentialsAreReadAsANodeReadsThem(t *testing.T) {
 		given := files{node.CredentialCert: cert, node.CredentialKey: key, node.CredentialCA: ca.PEM, node.CredentialOperatorCA: operators.PEM}
 		maps.Copy(given, changed)
 		err := validate.CheckCredentials(r.Config, given, time.Now())
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -151,7 +152,7 @@ func TestEachPartOfTheTLSMaterialIsCheckedWithoutTheOthers(t *testing.T) {
 	} {
 		given := map[string][]byte{node.CredentialCert: c.cert, node.CredentialKey: c.key, node.CredentialCA: c.ca}
 		err := validate.CheckCredentials(r.Config, given, time.Now())
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

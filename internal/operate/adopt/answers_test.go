@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
@@ -139,7 +140,7 @@ func TestBadNamesOfAnswersSayHowToWriteThem(t *testing.T) {
 		"firewall.strict_egress": "true",
 	} {
 		_, err := planOf(t, smallest, map[string]string{name: "x"})
-		if !errors.As(err, new(*AnswerError)) || !strings.Contains(err.Error(), want) {
+		if !errors.As(err, new(*AnswerError)) || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: %v, want %s", name, err, want)
 		}
 	}

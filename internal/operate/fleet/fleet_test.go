@@ -101,7 +101,7 @@ func TestFolderRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := FromFolder(dir, nil); !errors.Is(err, ErrNoReports) || !strings.Contains(err.Error(), "x.json: ") || !strings.Contains(err.Error(), "y.json: ") {
+	if _, err := FromFolder(dir, nil); !errors.Is(err, ErrNoReports) || !strings.Contains(hints.Render(err), "x.json: ") || !strings.Contains(hints.Render(err), "y.json: ") {
 		t.Errorf("want both mistakes: %v", err)
 	}
 	if _, err := FromFolder(filepath.Join(dir, "none"), nil); err == nil {

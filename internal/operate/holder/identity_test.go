@@ -182,7 +182,7 @@ func TestOnlyAPersonsKeyIsTakenFromTheFilesOfSSH(t *testing.T) {
 			t.Errorf("%s, beside a person's key: got %v, %v", before, keys, err)
 		}
 		_, err := ReadPublicKeys(line)
-		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
+		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(hints.Render(err), refusal) {
 			t.Errorf("%s, alone: got %v, want %q", before, err, refusal)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -32,7 +33,7 @@ func TestRecoverySaysWhatTheKeptMemberHasMissed(t *testing.T) {
 	} {
 		c.request.Action = messages.SetPeers
 		plan, err := NewPlan(c.members, c.request)
-		if got := fmt.Sprint(plan.Warnings, err); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(plan.Warnings, hints.Render(err)); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %q", name, got, c.want)
 		}
 	}

@@ -70,7 +70,7 @@ func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(changes[0].Result.Summary, hints.Text(fmt.Sprint(changes[0].Err), hints.Of(changes[0].Err))); !strings.Contains(got, tt.want) {
+		if got := fmt.Sprint(changes[0].Result.Summary, hints.Text(hints.Render(changes[0].Err), hints.Of(changes[0].Err))); !strings.Contains(got, tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}

@@ -69,7 +69,7 @@ func TestCAThatCannotServeAClusterIsRefused(t *testing.T) {
 	} {
 		const command = "req -x509 -noenc -subj /CN=own -newkey ec -pkeyopt ec_paramgen_curve:P-256 -keyout ca-key.pem -out ca.pem "
 		must.NoError(t, exec.Command("openssl", strings.Fields(command+options)...).Run())
-		if _, _, err := CreateRoot(".", "new", nodes, time.Now().Add(time.Hour)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := CreateRoot(".", "new", nodes, time.Now().Add(time.Hour)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", options, err, want)
 		}
 	}
@@ -123,7 +123,7 @@ func TestRenewalGivesNobodyTheRoleInACopiedCertificate(t *testing.T) {
 		"does not belong to its certificate": {Path: "with-key.pem"},
 		"for another key":                    {Path: "alone.crt", Key: other.Public()},
 	} {
-		if _, _, err := order.Fill("."); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := order.Fill("."); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", order.Path, err, want)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/isolation"
@@ -181,7 +182,7 @@ func TestRealVault(t *testing.T) {
 			directory := o.Directory
 			c.change(&o)
 			r, err := Run(t.Context(), o)
-			if err == nil || !strings.Contains(err.Error(), c.want) || !r.At.IsZero() {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) || !r.At.IsZero() {
 				t.Errorf("%+v, %v; want %q and no word about the archive", r, err, c.want)
 			}
 			o.Directory = directory

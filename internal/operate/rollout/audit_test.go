@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
@@ -29,7 +30,7 @@ func TestRolloutComparesDeclaredAuditDevices(t *testing.T) {
 			r := p.handBuilt(map[string]string{sanitized: c.origins})
 			must.NoError(t, r.Target.Declare(c.declared))
 			err := r.Apply(t.Context())
-			if got := fmt.Sprint(err); !strings.Contains(got, want) || err != nil && !strings.Contains(got, "nothing was changed") {
+			if got := fmt.Sprint(err, hints.Of(err)); !strings.Contains(got, want) || err != nil && !strings.Contains(got, "nothing was changed") {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -91,7 +92,7 @@ func TestNodeConfigMustBeANodeHCL(t *testing.T) {
 		"a = " + strings.Repeat("[", 100):                                           "nested too deeply",
 		"b {\n" + strings.Repeat(")", 100) + "\n}\na = " + strings.Repeat("[", 100): "nested too deeply",
 	} {
-		if _, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", []byte(content))}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", []byte(content))}); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%q: %v; want %s", content, err, want)
 		}
 	}

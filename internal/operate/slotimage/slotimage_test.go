@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node/slot"
@@ -90,7 +91,7 @@ func TestIncompleteOutputIsNamed(t *testing.T) {
 	} {
 		dir := output(t, image)
 		shell(t, dir, script)
-		if _, _, err := Open(dir); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := Open(dir); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", script, err, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
@@ -36,7 +37,7 @@ func TestEitherNameAcceptsTheHostOrTheClusterAndNothingElse(t *testing.T) {
 		if err == nil {
 			response.Body.Close()
 		}
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("a certificate for %s: %v; want %q", c.name, err, c.want)
 		}
 		server.Close()

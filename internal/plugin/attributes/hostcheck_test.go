@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
@@ -20,7 +21,7 @@ func TestHostcheckFor(t *testing.T) {
 			if wanted == built && (err != nil || found != program) {
 				t.Errorf("for %s: %q, %v", wanted, found, err)
 			}
-			if wanted != built && (err == nil || !strings.Contains(err.Error(), "find hostcheck for "+wanted)) {
+			if wanted != built && (err == nil || !strings.Contains(hints.Render(err), "find hostcheck for "+wanted)) {
 				t.Errorf("for %s, with one for %s in PATH: %q, %v", wanted, built, found, err)
 			}
 		}

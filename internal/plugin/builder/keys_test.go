@@ -52,7 +52,7 @@ func TestPrepareRefusesEncryptionWithoutKeys(t *testing.T) {
 func TestPrepareRefusesSelfUnsealWithoutItsProtectionsOrWithABootTest(t *testing.T) {
 	_, err := prepare(t, with(map[string]any{"parameters": map[string]any{"self_unseal": "tpm"}, "boot_test": map[string]any{}}))
 	for _, want := range []string{"requires secure_boot, data_encryption, seed_keys", "passes node.hcl by SMBIOS"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -126,7 +126,7 @@ func TestReadKeys(t *testing.T) {
 				t.Fatal("no error")
 			}
 			for _, want := range tt.says {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(hints.Render(err), want) {
 					t.Errorf("the error does not say %q:\n%v", want, err)
 				}
 			}
@@ -154,7 +154,7 @@ func TestPrepareRefusesSigning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := b.config.readSigningKey(b.plan.signing); err == nil || !strings.Contains(err.Error(), "signing.key: ") || !strings.Contains(hints.Render(err), says) {
+		if err := b.config.readSigningKey(b.plan.signing); err == nil || !strings.Contains(hints.Render(err), "signing.key: ") || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%s: %v, want %q", key, err, says)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -92,7 +93,7 @@ func TestMistakesInPluginBlocksNameTheBlock(t *testing.T) {
 		"it is set from the plugin blocks":    {parameters: map[string]string{plugins.Parameter: "auth:a::a:" + sumOf("one")}},
 		"cannot load a library":               {parameters: map[string]string{plugins.LibraryParameter: "/opt/hsm.so"}},
 	} {
-		if _, err := withPlugins(t, c.parameters, c.blocks...); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := withPlugins(t, c.parameters, c.blocks...); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

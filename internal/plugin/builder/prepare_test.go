@@ -239,7 +239,7 @@ func TestPrepareReportsAllMistakesAtOnce(t *testing.T) {
 
 func TestPrepareRefusesUnknownAttributes(t *testing.T) {
 	_, err := prepare(t, with(map[string]any{"vualt": "typo"}))
-	if err == nil || !strings.Contains(err.Error(), "vualt") {
+	if err == nil || !strings.Contains(hints.Render(err), "vualt") {
 		t.Errorf("got %v, want an error that names vualt", err)
 	}
 }

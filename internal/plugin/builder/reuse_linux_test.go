@@ -10,6 +10,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -60,7 +61,7 @@ func TestSkipBakeRefusesAnotherImage(t *testing.T) {
 		{changed, "1.4.0", "disk.raw: SHA-256 is"},
 		{incomplete, "1.4.0", "disk.raw: no such file"},
 	} {
-		if _, err := skipBake(t, c.dir, c.version); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := skipBake(t, c.dir, c.version); err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
 	}

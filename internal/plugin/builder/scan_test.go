@@ -3,6 +3,8 @@ package builder
 import (
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func TestPrepareChecksTheBlockScan(t *testing.T) {
@@ -14,7 +16,7 @@ func TestPrepareChecksTheBlockScan(t *testing.T) {
 		`scan.only_actions: "fix" is not`:  {"feeds": feeds, "fail_on": "low", "only_actions": []string{"fix"}},
 		"scan.max_age: -1h0m0s":            {"feeds": feeds, "max_age": "-1h"},
 	} {
-		if _, err := prepare(t, with(map[string]any{"scan": block})); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := prepare(t, with(map[string]any{"scan": block})); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -233,7 +233,7 @@ func TestRefusesSigning(t *testing.T) {
 		"signing.key: is required":                                  {},
 		"signing.valid_until: only the builder's statement expires": {"key": "key.pem", "valid_until": "2027-06-30T00:00:00Z"},
 	} {
-		if _, err := prepareHarden(map[string]any{"signing": block}); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := prepareHarden(map[string]any{"signing": block}); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -137,7 +138,7 @@ func TestRefusesVolumesThatAreTooLargeOrDamaged(t *testing.T) {
 		"neither ISO 9660":  {nil, make([]byte, 1<<20)},
 	} {
 		for i, image := range images {
-			if _, _, err := read(image); err == nil || !strings.Contains(err.Error(), want) {
+			if _, _, err := read(image); err == nil || !strings.Contains(hints.Render(err), want) {
 				t.Errorf("image %d: got %v, want %q", i, err, want)
 			}
 		}

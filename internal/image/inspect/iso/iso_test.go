@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // volume returns what xorriso makes of a small FAT file system, and that file system.
@@ -50,7 +52,7 @@ func TestESPRefusesOtherVolumes(t *testing.T) {
 	data, _ := volume(t, "")
 	bios, _ := volume(t, "-boot_image any bin_path=/fat")
 	for want, iso := range map[string][]byte{"truncated": good[:40*block], "not bootable": data, "entry for UEFI": bios} {
-		if _, err := ESP(bytes.NewReader(iso), int64(len(iso))); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ESP(bytes.NewReader(iso), int64(len(iso))); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
@@ -73,7 +74,7 @@ func TestReadRefusesMissingEmptyAndDamagedFeeds(t *testing.T) {
 		directory(t, map[string]string{"a.json": dated("GO-1", "2026-01-01", "")[:40]}): "unexpected EOF",
 		directory(t, map[string]string{"tracker.json": `{"openssl":{}}`}):               "the record has no id",
 	} {
-		if _, err := Read(t.Context(), []string{path}, nil, time.Now()); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Read(t.Context(), []string{path}, nil, time.Now()); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -93,7 +94,7 @@ func TestReadLocations(t *testing.T) {
 		t.Errorf("got %v, %v; want %s", got, err, want)
 	}
 	for path, want := range map[string]string{dir: "not the record of CVE-3", t.TempDir(): "no file with the name of a CVE"} {
-		if _, err := ReadLocations(t.Context(), path, map[string]bool{"CVE-3": true}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadLocations(t.Context(), path, map[string]bool{"CVE-3": true}); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/azure/azurepublish"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 )
@@ -58,7 +59,7 @@ func TestARM64ImageWithAnotherConsoleGetsAWarning(t *testing.T) {
 	for console, warned := range map[string]bool{"ttyS0,115200": true, "ttyAMA0,115200": false} {
 		r, _ := request(t)
 		var log strings.Builder
-		r.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		r.Log = slog.New(hints.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		c := config()
 		r.Image.Architecture, r.Image.Parameters, c.Size = publish.ARM64, map[string]string{"console": console}, "Standard_D2ps_v6"
 		_, err := azurepublish.Publish(t.Context(), newGroup(t).clients(), c, r)

@@ -129,7 +129,7 @@ func TestAwaitVerdictFails(t *testing.T) {
 			}
 			_, node := fakeNode(t, timeIsOver, c.answer)
 			_, _, err := node.AwaitVerdict(ctx)
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "last words") {
+			if err == nil || !strings.Contains(hints.Render(err), c.want) || !strings.Contains(hints.Render(err), "last words") {
 				t.Errorf("error %v, want it to hold %q and the console", err, c.want)
 			}
 			if !errors.Is(err, context.DeadlineExceeded) {
@@ -172,7 +172,7 @@ func TestAwaitVerdictOfFailedBoot(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	_, _, err := node.AwaitVerdict(ctx)
-	if !errors.Is(err, qemu.ErrBootFailed) || !strings.Contains(err.Error(), cause) {
+	if !errors.Is(err, qemu.ErrBootFailed) || !strings.Contains(hints.Render(err), cause) {
 		t.Errorf("error %v, want %q", err, cause)
 	}
 }

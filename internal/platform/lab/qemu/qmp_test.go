@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // fakeMonitor responds as QEMU does: a greeting, then the script's reply to each command.
@@ -58,7 +60,7 @@ func TestMonitor(t *testing.T) {
 	if len(events) != 1 || events[0] != `RESET{"guest": true}` {
 		t.Errorf("events %q", events)
 	}
-	if err := m.execute(ctx, "device_del", nil, nil); err == nil || !strings.Contains(err.Error(), "DeviceNotFound: no device") {
+	if err := m.execute(ctx, "device_del", nil, nil); err == nil || !strings.Contains(hints.Render(err), "DeviceNotFound: no device") {
 		t.Errorf("rejected command: %v", err)
 	}
 	if err := m.execute(ctx, "quit", nil, nil); !errors.Is(err, errMonitorClosed) {

@@ -174,7 +174,7 @@ func TestLifecycle(t *testing.T) {
 		t.Errorf("start: %v, progress %q", err, progress.String())
 	}
 	for verb, want := range map[Verb]string{Kill: "node-1 is not running", "dance": "unsupported request"} {
-		if _, err := Do(t.Context(), dir, verb, "node-1", io.Discard); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Do(t.Context(), dir, verb, "node-1", io.Discard); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: %v, want %q", verb, err, want)
 		}
 	}
@@ -333,7 +333,7 @@ func TestUpFails(t *testing.T) {
 	}
 	// A lab whose nodes do not pass stays up for inspection.
 	status, err = Up(t.Context(), command(t), dir, imagelab.ClusterOptions{Image: "unfit"}, io.Discard)
-	if status == nil || err == nil || !strings.Contains(err.Error(), "no node's verdict is pass") {
+	if status == nil || err == nil || !strings.Contains(hints.Render(err), "no node's verdict is pass") {
 		t.Errorf("status %+v, error %v", status, err)
 	}
 	if _, err := Do(t.Context(), dir, Status, "", io.Discard); err != nil {
