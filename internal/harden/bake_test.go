@@ -180,7 +180,7 @@ func TestMissingLibrary(t *testing.T) {
 	s := spec(t)
 	s.Programs[0].Source = imagetest.ProgramWithoutLibrary(t)
 	_, err := Harden(t.Context(), m, s, func([]byte) error { return nil })
-	if err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
+	if err == nil || !strings.Contains(hints.Render(err), "/usr/bin/vault cannot start") || !strings.Contains(hints.Render(err), imagetest.MissingLibrary) {
 		t.Errorf("error %v, want the program and its library", err)
 	}
 	t.Log(err)

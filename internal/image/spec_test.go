@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 func goodSpec() Spec {
@@ -74,7 +76,7 @@ func TestValidateNamesTheField(t *testing.T) {
 				t.Fatalf("got %v, want one error", errs)
 			}
 			var f *FieldError
-			if !errors.As(errs[0], &f) || f.Field != c.field || !strings.Contains(errs[0].Error(), c.says) {
+			if !errors.As(errs[0], &f) || f.Field != c.field || !strings.Contains(hints.Render(errs[0]), c.says) {
 				t.Errorf("got %q, want field %s and %q", errs[0], c.field, c.says)
 			}
 		})

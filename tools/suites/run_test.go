@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -131,7 +132,7 @@ func TestEachEditMakesAnotherSubject(t *testing.T) {
 func TestUnknownNamesAreRefused(t *testing.T) {
 	enterRepository(t)
 	refuses := func(line, want string) {
-		if err := execute(t.Context(), t.Output(), strings.Fields(line)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := execute(t.Context(), t.Output(), strings.Fields(line)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
 	}

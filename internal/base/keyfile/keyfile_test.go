@@ -95,7 +95,7 @@ func TestReadSaysWhyAFileStaysClosed(t *testing.T) {
 		"is damaged":               put(t, folder, "half.age", foreign[:100]),
 		"no directory.pub":         put(t, t.TempDir(), "moved.age", foreign),
 	} {
-		if _, err := Read(path); err == nil || !strings.Contains(hints.Render(err), want) || !strings.Contains(err.Error(), path) {
+		if _, err := Read(path); err == nil || !strings.Contains(hints.Render(err), want) || !strings.Contains(hints.Render(err), path) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

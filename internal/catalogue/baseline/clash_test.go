@@ -1,10 +1,10 @@
 package baseline_test
 
 import (
-	"fmt"
 	"regexp"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 )
@@ -34,7 +34,7 @@ func TestAClashWithTheCatalogueSaysWhatToRename(t *testing.T) {
 
 		`kernel_argument: {name: nvme_core.io_timeout, value: "255"}`: "kernel-disk-stalls-tolerated sets .*: remove yours",
 	} {
-		if _, err := compileResources(t, p, theirs); !regexp.MustCompile(want).MatchString(fmt.Sprint(err)) {
+		if _, err := compileResources(t, p, theirs); !regexp.MustCompile(want).MatchString(hints.Render(err)) {
 			t.Errorf("%s: got %v, want %s", theirs, err, want)
 		}
 	}
@@ -56,7 +56,7 @@ func TestASiteParameterNeedsANameAndAPortOfItsOwn(t *testing.T) {
 	} {
 		text := "family: acme\nparameters: [{" + parameter + ", type: port, description: Ours.}]\n"
 		_, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(text)})
-		if !regexp.MustCompile(want).MatchString(fmt.Sprint(err)) {
+		if !regexp.MustCompile(want).MatchString(hints.Render(err)) {
 			t.Errorf("%s: got %v, want %s", parameter, err, want)
 		}
 	}

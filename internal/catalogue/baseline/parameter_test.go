@@ -82,7 +82,7 @@ func TestParameterTypes(t *testing.T) {
 		switch {
 		case c.says == "" && err != nil:
 			t.Errorf("%s: %q is refused: %v", c.parameter.Type, c.value, err)
-		case c.says != "" && (err == nil || !strings.Contains(err.Error(), c.says) || !strings.HasPrefix(err.Error(), "parameter thing: ")):
+		case c.says != "" && (err == nil || !strings.Contains(hints.Render(err), c.says) || !strings.HasPrefix(err.Error(), "parameter thing: ")):
 			t.Errorf("%s: %q: got %v, want parameter thing and %q", c.parameter.Type, c.value, err, c.says)
 		}
 	}

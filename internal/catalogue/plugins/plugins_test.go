@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
@@ -55,7 +56,7 @@ func TestParseRefusesMistakes(t *testing.T) {
 		"auth:aws::a:" + one + " secret:aws::a:" + two: "set command",
 		many(plugins.Max + 1):                          "too many",
 	} {
-		if _, err := plugins.Parse(value); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := plugins.Parse(value); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%.80s: got %v, want %q", value, err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/profile"
 )
 
@@ -71,7 +72,7 @@ func TestMessagesCallTheLayoutImmutable(t *testing.T) {
 		{"sealed", "rhel/9", `layout "immutable" does not support distribution "rhel/9"`},
 	} {
 		_, _, err := profile.Choice{Profile: "vault/vm", Layout: c.layout, Distribution: c.distribution}.Compile(catalogue)
-		if err == nil || !strings.Contains(err.Error(), c.want) {
+		if err == nil || !strings.Contains(hints.Render(err), c.want) {
 			t.Errorf("got %v, want %s", err, c.want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
@@ -111,7 +112,7 @@ func TestValidateRefusesNonsenseAboutLeaks(t *testing.T) {
 		`named ""`:        {Places: []string{"/a"}, Named: []string{""}},
 		`path "/a//b"`:    {Places: []string{"/a//b"}},
 	} {
-		if err := r.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := r.Validate(); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -35,7 +36,7 @@ func (p *Plugins) Validate() error {
 	r.that(strings.HasSuffix(p.Unit, ".service"), "unit %q is not a service", p.Unit)
 	r.that(absolute(p.Directory), "directory %q is not an absolute, clean path", p.Directory)
 	_, err := p.Digests()
-	r.that(err == nil, "baked: %v", err)
+	r.that(err == nil, "baked: %s", hints.Render(err))
 	return r.err()
 }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -21,7 +22,7 @@ func TestProcedureIsNeverJudged(t *testing.T) {
 		t.Errorf("renders %v, %v", fragments, err)
 	}
 	for says, bad := range map[string]*resource.Procedure{"lower-case words": {Name: "Off boarding", Reason: "r"}, "reason is empty": {Name: "off-boarding", Reason: " "}} {
-		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), says) {
+		if err := bad.Validate(); err == nil || !strings.Contains(hints.Render(err), says) {
 			t.Errorf("%+v: %v", bad, err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
@@ -57,7 +58,7 @@ func TestRefusesWhatItCannotConvert(t *testing.T) {
 		strings.Replace(example, "ipv4_dhcp", "ipx", 1):           `n0: the type "ipx"`,
 		strings.Replace(example, "02:00:00:00:00:02", "", 1):      `"tap2" has no MAC address`,
 	} {
-		if _, err := convert(metaData{NetworkConfig: 1}, []byte(document)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := convert(metaData{NetworkConfig: 1}, []byte(document)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

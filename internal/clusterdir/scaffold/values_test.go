@@ -219,7 +219,7 @@ func TestDirectoryThatGivesNoNameIsNamedWithTheRule(t *testing.T) {
 		r := request("platform:lab")
 		r.Dir = clusterdir.Directory(dir)
 		_, err := Init(t.Context(), r)
-		if err == nil || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), "40 lower-case letters") {
+		if err == nil || !strings.Contains(hints.Render(err), dir) || !strings.Contains(err.Error(), "40 lower-case letters") {
 			t.Errorf("%s: got %v", dir, err)
 		}
 	}

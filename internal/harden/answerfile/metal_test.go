@@ -91,7 +91,7 @@ func TestValuesStayText(t *testing.T) {
 				*value(&c) += more
 				want := strings.TrimRight(*value(&c), "/")
 				if err := c.Complete(); err != nil {
-					if !strings.Contains(err.Error(), name) {
+					if !strings.Contains(hints.Render(err), name) {
 						t.Errorf("%s: %s%q: %v", id, name, want, err)
 					}
 					continue
@@ -137,7 +137,7 @@ func TestAmazonLinuxHasNoInstaller(t *testing.T) {
 func TestSourceNeedsBaseOS(t *testing.T) {
 	c := config(t, "rhel/9")
 	c.Source = "https://mirror.example/rhel9-dvd"
-	if err := c.Complete(); err == nil || !strings.Contains(err.Error(), "source: ") || !strings.Contains(err.Error(), "BaseOS") {
+	if err := c.Complete(); err == nil || !strings.Contains(hints.Render(err), "source: ") || !strings.Contains(hints.Render(err), "BaseOS") {
 		t.Errorf("%v", err)
 	}
 }

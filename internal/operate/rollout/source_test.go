@@ -18,6 +18,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 )
 
@@ -162,7 +163,7 @@ func TestSourceNeedsOnlyTheLoadBalancer(t *testing.T) {
 // A token that may not ask is told so at once, and an agent that wants a password is told apart from one that is away.
 func TestLookRefused(t *testing.T) {
 	s, site := answers{"lb:8200" + membersPath: "403"}.source(t)
-	if _, err := GetCluster(t.Context(), s); err == nil || !strings.Contains(err.Error(), "permission denied") || len(site.requests()) != 1 {
+	if _, err := GetCluster(t.Context(), s); err == nil || !strings.Contains(hints.Render(err), "permission denied") || len(site.requests()) != 1 {
 		t.Errorf("%v after %q", err, site.requests())
 	}
 	s, _ = answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": "401"}.source(t)

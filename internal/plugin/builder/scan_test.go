@@ -24,11 +24,11 @@ func TestPrepareChecksTheBlockScan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Run(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), feeds[0]) {
+	if _, err := b.Run(t.Context(), nil, nil); err == nil || !strings.Contains(hints.Render(err), feeds[0]) {
 		t.Errorf("a missing feed does not stop the bake at its start: %v", err)
 	}
 	block := &ScanConfig{Feeds: []string{t.TempDir()}, Waivers: "/nowhere/waivers.yaml"}
-	if err := block.findFeeds(); err == nil || !strings.Contains(err.Error(), block.Waivers) {
+	if err := block.findFeeds(); err == nil || !strings.Contains(hints.Render(err), block.Waivers) {
 		t.Errorf("missing waivers do not stop the bake at its start: %v", err)
 	}
 }
