@@ -7,11 +7,11 @@ import (
 	"fmt"
 )
 
-// binding is a [memory] that is sealed to one list of PCRs, in two forms with the same conditions.
+// binding is a [memory] that is sealed to one list of PCRs.
 type binding struct {
 	PCRs string `json:"pcrs"`
-	// Credential is the only form that the release cbeeee6f reads and keeps. It is opened only if there is no envelope,
-	// because the TPM counts a power cut after any use of systemd-creds towards a lockout.
+	// Credential is the old form, which is never made. It is opened only until [ShareStore.migrate] has added an
+	// envelope, because the TPM counts a power cut after any use of systemd-creds towards a lockout.
 	Credential string    `json:"sealed,omitempty"`
 	Envelope   *envelope `json:"envelope,omitempty"`
 }
@@ -31,23 +31,15 @@ func (k *ShareStore) open(ctx context.Context, b binding) (plain []byte, err err
 	return nil, fmt.Errorf("the TPM does not release the shares: %w", err)
 }
 
-// complete returns a binding with the forms that it lacked. Only the envelope is required.
-func (k *ShareStore) complete(ctx context.Context, b binding, plain []byte) (binding, error) {
-	var err error
-	if b.Envelope == nil {
-		b.Envelope, err = k.sealEnvelope(ctx, plain, b.PCRs)
-		if err != nil {
-			return binding{}, fmt.Errorf("the TPM does not seal the shares: %w", err)
-		}
-		if err := k.readBack(ctx, b, plain); err != nil {
-			return binding{}, fmt.Errorf("test the shares that were just sealed: %w", err)
-		}
+// bind seals bytes to the present values of PCRs, and tests the result.
+func (k *ShareStore) bind(ctx context.Context, plain []byte, pcrs string) (binding, error) {
+	sealed, err := k.sealEnvelope(ctx, plain, pcrs)
+	if err != nil {
+		return binding{}, fmt.Errorf("the TPM does not seal the shares: %w", err)
 	}
-	if b.Credential == "" {
-		b.Credential, err = k.sealCredential(ctx, plain, b.PCRs)
-		if err != nil {
-			k.Log.Warn("an image of release 0.4.0 could not use the remembered shares yet", "error", err)
-		}
+	b := binding{PCRs: pcrs, Envelope: sealed}
+	if err := k.readBack(ctx, b, plain); err != nil {
+		return binding{}, fmt.Errorf("test the shares that were just sealed: %w", err)
 	}
 	return b, nil
 }

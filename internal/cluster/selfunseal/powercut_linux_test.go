@@ -24,14 +24,14 @@ func TestNodeUnsealsItselfAfterEveryPowerCut(t *testing.T) {
 		m.restart()
 		m.requireUnseals()
 	}
-	if failures := m.tpm.Failures(); failures > 1 {
-		t.Errorf("the TPM has counted %d power cuts, want only the one after the enrolment", failures)
+	if failures := m.tpm.Failures(); failures > 0 {
+		t.Errorf("the TPM has counted %d power cuts", failures)
 	}
 }
 
-func TestLockedOutNodeOfTheEarlierReleaseMigratesAndCanFallBack(t *testing.T) {
+func TestLockedOutNodeOfTheEarlierReleaseMigrates(t *testing.T) {
 	m := enrolledMachine(t)
-	m.rewriteAsEarlierRelease()
+	m.useCredential()
 	m.tpm.LockOut()
 	m.boot(boot{image: "this release"})
 	m.restart()
@@ -45,15 +45,17 @@ func TestLockedOutNodeOfTheEarlierReleaseMigratesAndCanFallBack(t *testing.T) {
 	m.enrol(id, shares[:2])
 	finish()
 	m.require(unsealstate.Ready)
+	if must.Get(m.readRecord()).Bindings[0].Credential != "" {
+		t.Error("the replaced shares are still in their credential")
+	}
 	m.boot(boot{})
-	m.rewriteAsEarlierRelease()
 	m.restart()
 	m.requireUnseals()
 }
 
 func TestLockoutWithAPasswordDelaysOnlyTheCredential(t *testing.T) {
 	m := enrolledMachine(t)
-	m.rewriteAsEarlierRelease()
+	m.useCredential()
 	m.setLockoutPassword()
 	m.tpm.LockOut()
 	m.boot(boot{})
@@ -64,9 +66,6 @@ func TestLockoutWithAPasswordDelaysOnlyTheCredential(t *testing.T) {
 
 	m.changeLockoutPassword(lockoutPassword, "") // This fails if the node has tried a wrong one.
 	m.require(unsealstate.Ready)
-	if must.Get(m.readRecord()).Bindings[0].Credential == "" {
-		t.Error("the node has not added the credential after the lockout")
-	}
 }
 
 func TestInterruptedMigrationIsRepeated(t *testing.T) {

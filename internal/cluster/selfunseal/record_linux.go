@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -93,34 +92,11 @@ func (k *ShareStore) save(ctx context.Context, m *memory) error {
 	defer clear(plain)
 	r := &record{}
 	for _, pcrs := range m.pcrs {
-		b, err := k.complete(ctx, binding{PCRs: pcrs}, plain)
+		b, err := k.bind(ctx, plain, pcrs)
 		if err != nil {
 			return err
 		}
 		r.Bindings = append(r.Bindings, b)
-	}
-	return k.writeRecord(r)
-}
-
-// migrate completes the bindings that have opened for a memory which was just loaded. It removes nothing and replaces
-// the file in one step, so either release finds its shares after a power cut at any point.
-func (k *ShareStore) migrate(ctx context.Context, m *memory) error {
-	r, err := k.readRecord()
-	if r == nil {
-		return err
-	}
-	before := slices.Clone(r.Bindings)
-	for i, b := range before {
-		if !slices.Contains(m.pcrs, b.PCRs) {
-			continue
-		}
-		r.Bindings[i], err = k.complete(ctx, b, m.loaded)
-		if err != nil {
-			return err
-		}
-	}
-	if slices.Equal(r.Bindings, before) {
-		return nil
 	}
 	return k.writeRecord(r)
 }

@@ -2,9 +2,9 @@ package selfunseal
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -47,20 +47,14 @@ func (m *machine) requireFrozenShares() {
 	}
 }
 
-// rewriteAsEarlierRelease leaves only what cbeeee6f knows of the file.
-func (m *machine) rewriteAsEarlierRelease() {
-	var known struct {
-		Schema   string `json:"schema"`
-		Bindings []struct {
-			PCRs   string `json:"pcrs"`
-			Sealed string `json:"sealed"`
-		} `json:"bindings"`
-	}
-	must.NoError(m.t, json.Unmarshal(must.Get(m.Data.ReadShares()), &known))
-	if known.Schema != "strongroom.remembered-shares/v1" {
-		m.t.Fatalf("cbeeee6f refuses the schema %q", known.Schema)
-	}
-	must.NoError(m.t, m.Data.WriteShares(must.Get(json.Marshal(known))))
+// useCredential replaces the enrolled shares with a credential, as cbeeee6f made it.
+func (m *machine) useCredential() {
+	key := filepath.Join(m.t.TempDir(), "key.pem")
+	must.NoError(m.t, os.WriteFile(key, []byte(must.Get(m.readSignedPolicy()).Key), 0o600))
+	encrypt := exec.Command(program, "encrypt", "--with-key=tpm2-with-public-key", "--tpm2-pcrs="+UsualPCRs, "--tpm2-public-key="+key,
+		"--tpm2-public-key-pcrs=11", "--timestamp=@1", "--name=strongroom.shares", "--tpm2-device="+m.Device, "-", "-")
+	encrypt.Stdin = bytes.NewReader(must.Get(m.load(m.t.Context())).loaded)
+	must.NoError(m.t, m.writeRecord(&record{Bindings: []binding{{PCRs: UsualPCRs, Credential: string(must.Get(encrypt.Output()))}}}))
 }
 
 func (m *machine) editFile(from, to string) {
@@ -68,18 +62,13 @@ func (m *machine) editFile(from, to string) {
 	must.NoError(m.t, m.Data.WriteShares([]byte(edited)))
 }
 
-func TestOldSharesMigrateWithoutAChangeForTheirRelease(t *testing.T) {
+func TestOldSharesMigrateAndThenOpenDuringALockout(t *testing.T) {
 	m := frozenMachine(t, earlierRelease)
-	before := must.Get(m.Data.ReadShares())
 	m.review(t.Context())
 	m.setLockoutPassword()
 	m.tpm.LockOut()
 	m.measure(boot{})
 	m.requireFrozenShares()
-	m.rewriteAsEarlierRelease()
-	if !bytes.Equal(must.Get(m.Data.ReadShares()), before) {
-		t.Error("the migration has changed what cbeeee6f reads")
-	}
 }
 
 func TestOldEnvelopesOpen(t *testing.T) {

@@ -27,11 +27,7 @@ const (
 	tpmRefuses     = "Failed to unseal secret using TPM2"
 	scriptEnded    = "the script has ended"
 	// askForShares does as root what an image without self_unseal has no unit for.
-	askForShares = `
-sed '/"sealed":/!d; s/.*"sealed": *"//; s/".*//; s/\\n//g' /var/lib/vault/remembered-shares |
-	systemd-creds decrypt --name=strongroom.shares --tpm2-signature=/run/systemd/tpm2-pcr-signature.json - - >/dev/null
-echo "systemd-creds has ended with status $?"
-`
+	askForShares = "hostcheck self-unseal start\n"
 )
 
 // TestOnlyTheUnchangedNodeUnsealsItself enrols a node in its first boot, and the second follows a power cut. Each
@@ -92,7 +88,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		image := bakeWithScript(t, other, askForShares)
 		config := m.config
 		config.Disk = newDisk(t, transplant(t, raw(t, m.config.Disk), image))
-		needsHolders(t, config, scriptEnded, tpmRefuses, "systemd-creds has ended with status 1")
+		needsHolders(t, config, scriptEnded, "the node does not unseal itself")
 	})
 
 	t.Run("a closed gate", func(t *testing.T) {
