@@ -41,15 +41,6 @@ func keepMeasurements(dir clusterdir.Directory, i clusterdir.Image) error {
 	return atomicfile.WriteFile(dir.Path(name), content, 0o644)
 }
 
-// keepRecordedMeasurements runs before a bake replaces the image, because earlier releases have kept no measurements.
-func keepRecordedMeasurements(dir clusterdir.Directory) error {
-	record, err := dir.Record()
-	if err != nil {
-		return err
-	}
-	return keepMeasurements(dir, record.Image)
-}
-
 // measurementsHere ignores a file that is missing or damaged, since a copy of the image need not be complete.
 func measurementsHere(dir clusterdir.Directory, i clusterdir.Image) (measure.Statement, bool) {
 	s, err := readMeasurements(dir.Path(bakedMeasurements))

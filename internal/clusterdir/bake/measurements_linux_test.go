@@ -28,9 +28,6 @@ func TestCloneKnowsTheMeasurementsOfItsImages(t *testing.T) {
 	}
 	b.remove(MeasurementsDir)
 	wantEqual(t, "the images with only the last bake", known(b.computer), "[3] []")
-	b.write("image/motd", "after an earlier release, which kept no measurements")
-	b.up()
-	wantEqual(t, "the images after the next bake", known(b.clone()), "[3 4] []")
 
 	b.write(MeasurementsDir+"/4.json", "<<<<<<<")
 	_, _, err := Measurements(b.Dir)

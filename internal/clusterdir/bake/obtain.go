@@ -69,9 +69,6 @@ func (b *baker) obtainStep(kept *images.Listing) clusterdir.Step {
 }
 
 func (b *baker) obtain(ctx context.Context) error {
-	if err := keepRecordedMeasurements(b.dir); err != nil {
-		return err
-	}
 	for _, c := range images.List(ctx, b.run).Select(b.wanted()) {
 		err := c.Unpack(ctx, b.dir, b.dir.Path(clusterdir.OutDir), func(folder string) error {
 			return atomicfile.RenameDirectory(folder, b.dir.Path(clusterdir.ImageDir), true)

@@ -176,9 +176,6 @@ func (b *baker) bake(ctx context.Context, wanted clusterdir.Image, otherLock *lo
 	if isHere(b.dir, wanted) {
 		return b.use(wanted)
 	}
-	if err := keepRecordedMeasurements(b.dir); err != nil {
-		return err
-	}
 	rootHash, err := b.build(ctx, wanted, otherLock)
 	if err != nil {
 		return err
