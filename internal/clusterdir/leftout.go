@@ -25,7 +25,7 @@ func (v View) IsLeftOutAt(hosts ...string) bool {
 	})
 }
 
-// servesWithout finds a sealed member of which there is no record: it was removed, or left out by an earlier release.
+// servesWithout finds a sealed member of which there is no record: it was removed, or left out without one.
 func (v View) servesWithout(n Node) bool {
 	if !n.AwaitsHolders() || n.Status.Members == nil || v.Members() == nil {
 		return false

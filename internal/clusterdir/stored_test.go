@@ -13,3 +13,10 @@ func TestOldRecordIsRewrittenWhole(t *testing.T) {
 		return dir.UpdateRecord(func(*Record) {})
 	}))
 }
+
+func TestOldAppliedSettingsAreRewrittenWhole(t *testing.T) {
+	dir := Directory(t.TempDir())
+	surface.Stored(t, "a84684a9/up.state", recordFormat, surface.InFile(dir.Path(RecordFile), func() error {
+		return dir.UpdateRecord(func(*Record) {})
+	}))
+}

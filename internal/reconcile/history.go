@@ -14,15 +14,6 @@ import (
 // This file records each revision in the cluster and in the directory: as an attempt before a step, as in effect after it,
 // and as finished when a round finds nothing to do.
 
-// storedHistory knows no settings if an earlier release has written the entry last.
-func (e entry) storedHistory() revision.History {
-	h, err := revision.Format.Decode([]byte(e.History))
-	if err != nil || e.HistoryOf != e.Revision {
-		return revision.History{Current: revision.Revision{Number: e.Revision, Author: e.Author, Time: e.Time}}
-	}
-	return h
-}
-
 // isBehind reports whether the cluster has lost revisions that a directory knows, as it does in a restore.
 func (e entry) isBehind(record clusterdir.Record) bool { return e.Revision < record.Revision }
 
@@ -125,10 +116,8 @@ func (u *up) historyWith(ctx context.Context, now version) (revision.History, er
 		return h, nil
 	case now.Settings.Equal(h.Latest().Settings):
 		return h, nil
-	case h.Latest().Settings == nil && e.identifies(now): // An earlier release has applied this version.
-		h.Current.Settings = now.Settings
-		h.Base = h.Current.Number
-		return h, nil
+	case e.lacksSettingsOf(now, h):
+		return withSettings(h, now.Settings), nil
 	}
 	next := revision.Revision{Time: time.Now().UTC(), Settings: now.Settings}
 	next.Number = max(e.Revision, record.Revision) + 1

@@ -32,7 +32,7 @@ type entry struct {
 
 	Revision int `json:"revision,omitempty"`
 	// Digests identify the directory of that revision, before and after its bake has written the lock file. One more
-	// element identifies its keys, because earlier releases keep this list when they drop History.
+	// element identifies its keys.
 	Digests []string  `json:"digests,omitempty"`
 	Author  string    `json:"author,omitempty"`
 	Time    time.Time `json:"time,omitzero"`

@@ -199,8 +199,7 @@ func (a *assessor) describesSeal(sealType string) bool {
 func (a *assessor) checkShares(proofs *shares.State) {
 	if a.Copy.required.Digest == "" {
 		a.lacks(SharesGap, "only an admin can see which key shares the backup requires")
-		a.ask("The backup is from a release before 0.5.0, whose manifests do not name their key shares. An admin can check them with status, "+
-			"and should roll out a current image.", a.run.Dir.Command("up", "--update"))
+		a.ask("The manifest of the backup does not name its key shares. An admin can check them with status.", a.run.Dir.Command("status"))
 		return
 	}
 	found := proofs.Evidence(a.Copy.required)
@@ -223,7 +222,7 @@ func (a *assessor) precedesPresentShares(proofs *shares.State) bool {
 	if present := proofs.Required; present.Digest != "" {
 		return present.Digest != a.Copy.required.Digest
 	}
-	return a.Copy.Taken.Before(proofs.Evidence(raftdata.Keys{}).Oldest) // Nodes of earlier releases do not name their shares.
+	return a.Copy.Taken.Before(proofs.Evidence(raftdata.Keys{}).Oldest) // No node has named its shares.
 }
 
 // checkNextBackup finds what is no gap on this computer, but is one for other people.

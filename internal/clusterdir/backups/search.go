@@ -173,14 +173,14 @@ func (s *search) inspect(ctx context.Context, o backupfetch.ArchiveRef, identiti
 	return o.Inspect(archive, identities, !o.InStore || o.Bytes <= maxDownload)
 }
 
-// publicKeys returns the public halves of the backup key. Directories of earlier releases state them only in node.hcl.
+// publicKeys returns the public halves of the backup key.
 func (s *search) publicKeys() []string {
 	own, err := keys.ReadRecipients(s.run.Dir, clusterdir.BackupPublicKey)
 	switch {
-	case own.Present != "":
-		return append(own.Retired, own.Present)
-	case err == nil && s.block != nil:
-		return s.block.Recipients
+	case err != nil:
+		return nil
+	case own.Present == "":
+		return recipientsIn(s.block)
 	}
-	return nil
+	return append(own.Retired, own.Present)
 }

@@ -99,11 +99,8 @@ func (state observedState) merge(known *operator.BackupEvent, e operator.BackupE
 	}
 }
 
-// mergeRehearsal ignores a rehearsal of an earlier release that an auto-unseal has left sealed. Its key may have been gone.
-// With the seal shamir, the holders' proofs show what such a rehearsal does not.
 func (state *observedState) mergeRehearsal(e operator.BackupEvent) {
-	provesNothing := state.hasAutoSeal && e.Sealed && !e.Failed
-	if !provesNothing {
+	if !state.provesNothing(e) {
 		state.merge(&state.rehearsed, e)
 	}
 }

@@ -1,5 +1,5 @@
 // Package derived keeps the facts of a directory that follow from others. It writes the files that contain only such facts,
-// and compares those that people have stated all the same, as init did in earlier releases.
+// and compares those that people have stated all the same.
 package derived
 
 import (

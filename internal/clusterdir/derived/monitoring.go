@@ -2,10 +2,8 @@ package derived
 
 import (
 	"bytes"
-	"crypto/sha256"
 	_ "embed"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,8 +25,6 @@ const (
 	rulesFile      = monitoringDir + "/" + monitoring.RulesFile
 
 	generatedMark = "# imagebuild up writes this file. To keep your own edits, delete this line."
-	// unmarkedRules is the SHA-256 of the rules that the release cbeeee6f wrote.
-	unmarkedRules = "2fa847b27558ae3e82ad27fb34fcb0df07c999fee7c87ad816bd4e8a55aebf23"
 )
 
 //go:embed prometheus.tmpl
@@ -67,7 +63,7 @@ func (f Facts) UpdateMonitoring(r *clusterdir.Run, changesCluster bool) error {
 	for _, name := range []string{prometheusFile, rulesFile} {
 		present, err := text.ReadFile(r.Dir.Path(name))
 		isMissing := errors.Is(err, fs.ErrNotExist)
-		mayReplace := isGenerated(present) && (name != rulesFile || changesCluster)
+		mayReplace := isGenerated(markOldRules(present)) && (name != rulesFile || changesCluster)
 		if isMissing || mayReplace && !bytes.Equal(present, files[name]) {
 			err = write(r, name, files[name])
 		}
@@ -120,7 +116,7 @@ func placeInJobs(dir clusterdir.Directory, content []byte, offset int) Place {
 }
 
 func isGenerated(content []byte) bool {
-	return bytes.HasPrefix(content, []byte(generatedMark)) || fmt.Sprintf("%x", sha256.Sum256(content)) == unmarkedRules
+	return bytes.HasPrefix(content, []byte(generatedMark))
 }
 
 // compareTargets examines scrape jobs that up does not write.

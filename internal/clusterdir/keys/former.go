@@ -13,7 +13,7 @@ import (
 
 // formerAdmin is a public key that has had the directory key, and is no longer an admin's.
 type formerAdmin struct {
-	// Name and Key are empty if an earlier release has removed the admin.
+	// Name and Key are empty if the removal was recorded without them.
 	Name string `json:"name,omitempty"`
 	Key  string `json:"key,omitempty"` // a fingerprint
 	// Generation is the last one of the directory key that it has got.
@@ -45,21 +45,8 @@ func (g *grants) isFormer(public string) bool {
 	return slices.ContainsFunc(g.Former, func(f formerAdmin) bool { return f.hasKey(public) })
 }
 
-// missesReplacement reports whether an earlier release has replaced the directory key, and no other key.
-func (g *grants) missesReplacement(key keyfile.Key) bool {
-	return len(key.History()) > 1 && key.Generation() != g.Generation
-}
-
 // recordExposure notes which secrets each former admin opens.
 func (e *editor) recordExposure() {
-	hasPresentKey := func(f formerAdmin) bool { return f.Generation == e.key.Generation() }
-	switch {
-	case e.Replacing:
-	case e.KeyExposed && !slices.ContainsFunc(e.Former, hasPresentKey):
-		e.addFormer(formerAdmin{Generation: e.key.Generation()})
-	case e.missesReplacement(e.key):
-		e.addFormer(formerAdmin{Generation: e.key.History()[1].Generation()})
-	}
 	for i, f := range e.Former {
 		theirs, found := e.key.At(f.Generation)
 		if !found {

@@ -34,6 +34,11 @@ func HasReplaced(dir clusterdir.Directory) bool {
 	return missing == nil || Generation(dir) != ""
 }
 
+// lagsBehind reports whether the directory key has been replaced, and the keys that are derived from it have not.
+func (g *grants) lagsBehind(key keyfile.Key) bool {
+	return len(key.History()) > 1 && key.Generation() != g.Generation
+}
+
 // beginGeneration saves that a new generation is due, and what former admins know, before any file changes.
 func (e *editor) beginGeneration() error {
 	e.recordExposure()

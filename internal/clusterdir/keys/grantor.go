@@ -110,6 +110,7 @@ func edit(dir clusterdir.Directory, change func(*editor) error) (err error) {
 	if err != nil {
 		return err
 	}
+	e.addUnlistedAdmin(e.key)
 	e.operators, err = pki.OpenOperators(dir.Path(clusterdir.KeysDir))
 	if err != nil {
 		return err

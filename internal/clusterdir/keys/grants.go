@@ -36,7 +36,7 @@ type grants struct {
 	Jobs []Grant `json:"jobs,omitempty"`
 	// HadProvisioners means that the server may have a provisioner's role, even if none is listed now.
 	HadProvisioners bool `json:"had_provisioners,omitempty"`
-	// Prometheus is zero in a directory of an earlier release.
+	// Prometheus is zero until up has issued its certificate.
 	Prometheus prometheusGrant `json:"prometheus,omitzero"`
 	// Withdrawn are the certificates that the nodes should refuse.
 	Withdrawn []certificate `json:"withdrawn,omitempty"`

@@ -61,8 +61,7 @@ type Recipients struct {
 	Retired []string
 }
 
-// ReadRecipients reads what [Recipients.File] returns. The result is zero if the file is missing, as in the directories of
-// earlier releases.
+// ReadRecipients reads what [Recipients.File] returns. The result is zero if the file is missing.
 func ReadRecipients(dir clusterdir.Directory, name string) (Recipients, error) {
 	words, err := readWords(dir.Path(name))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -126,7 +126,7 @@ func (p *planner) needsRenewal(g Grant) bool {
 	if len(g.Certificates) == 0 {
 		return true
 	}
-	if g.isJob() { // An earlier release leaves the jobs out when it replaces the CAs.
+	if g.isJob() { // Release 0.5.0 leaves the jobs out when it replaces the CAs.
 		return !slices.ContainsFunc(p.cas, g.isFrom)
 	}
 	end := g.Certificates[len(g.Certificates)-1].Expires
@@ -152,8 +152,8 @@ func (p *planner) needsGeneration() bool {
 	leaves := func(old Grant) bool {
 		return old.Role == operator.Admin && !slices.ContainsFunc(p.people, func(now Person) bool { return now.isAdminWith(old.Key) })
 	}
-	leftEarlier := p.key != nil && p.missesReplacement(*p.key)
-	return p.KeyExposed || slices.ContainsFunc(p.People, leaves) || leftEarlier || p.isReverted() || p.hasExposedSplit()
+	lags := p.key != nil && p.lagsBehind(*p.key)
+	return p.KeyExposed || slices.ContainsFunc(p.People, leaves) || lags || p.isReverted() || p.hasExposedSplit()
 }
 
 // isReverted reports whether a derived key is missing, or is an earlier one again.

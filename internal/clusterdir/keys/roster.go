@@ -17,7 +17,7 @@ import (
 )
 
 // Roster returns the holders of a directory by name, without validating them as a set. The threshold is 0 if the directory
-// states none, as that of an adopted cluster or of an earlier release.
+// states none, as that of an adopted cluster.
 func Roster(dir clusterdir.Directory) (keyshares.Roster, error) {
 	holders, err := readFolder(dir, operator.Holder)
 	if err != nil {

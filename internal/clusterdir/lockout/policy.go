@@ -21,7 +21,7 @@ path "auth/token/revoke-self" { capabilities = ["update"] }
 `
 )
 
-// UpdateAgentPolicy returns a step if the agents' policy is from an earlier release, so that they cannot lock removed
+// UpdateAgentPolicy returns a step if the agents' policy lacks rules of this release, so that they cannot lock removed
 // machines out, for example. It only adds rules. The cluster must serve, and the person must be an admin.
 func UpdateAgentPolicy(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
 	admin, err := r.Access.Login(ctx, v, clusterdir.AdminLogin)

@@ -22,7 +22,7 @@ type member struct {
 	gateway string
 	// The other members reach the node at these URLs. clusterAddr is empty for a template.
 	apiAddr, clusterAddr string
-	// isLongForm means that the machine block states api_addr, as in the directories of earlier releases.
+	// isLongForm means that the machine block states api_addr.
 	isLongForm    bool
 	hasOwnNetwork bool
 }

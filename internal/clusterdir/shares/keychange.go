@@ -88,7 +88,7 @@ func (all set) rosterWithKeys(granted []keys.Person) keyshares.Roster {
 	return roster
 }
 
-// assumedRoster is for a directory of an earlier release whose holders have not handed in any share yet.
+// assumedRoster is for a directory that knows no envelope that lists the holders.
 func (s *State) assumedRoster(granted, named []keys.Person) keyshares.Roster {
 	for _, first := range derived.FactsOf(s.run).FirstShares {
 		if s.Required.Rekey == "" && first.Roster.Validate() == nil {

@@ -168,7 +168,7 @@ func (s *State) AwaitsFirstProofs() bool {
 		copies := all.of(owner)
 		hasProof := len(copies) > 0 && !copies.lastProven().Proven.IsZero()
 		wasUnfetched := slices.ContainsFunc(copies, func(c keyshares.Copy) bool { return c.Unfetched })
-		if hasProof || !wasUnfetched { // Nodes of earlier releases record neither.
+		if hasProof || !wasUnfetched { // An old envelope may have neither.
 			opened++
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
@@ -38,8 +37,9 @@ func (p *teardown) leftovers(ctx context.Context) ([]platform.Leftover, error) {
 	if images := now.images(); len(images) > 0 {
 		add(true, "The published images: %s", strings.Join(images, ", "))
 	}
-	if p.mayHaveUnrecordedImages() {
-		add(true, "Any image that release 0.4.0 has published, because it has recorded only the last one.")
+	directory, _ := p.dir.Record() // The plan has read it.
+	if p.seen.mayLackImages(directory.Image) {
+		add(true, "Any older image of this cluster, because %s does not list them all.", RecordObject)
 	}
 	if others := all.where(func(r resource) bool { return !r.isOwn() }); len(others) > 0 {
 		add(true, "Your own resources in Terraform's state: %s", strings.Join(others.addresses(), ", "))
@@ -59,11 +59,4 @@ func (p *teardown) leftovers(ctx context.Context) ([]platform.Leftover, error) {
 		add(false, "The DNS name %s, if you have pointed it at the load balancer.", p.cluster.Hostname)
 	}
 	return left, nil
-}
-
-// mayHaveUnrecordedImages reports whether more images have been baked than the notes name.
-func (p *teardown) mayHaveUnrecordedImages() bool {
-	record, _ := p.dir.Record() // The plan has read it.
-	recorded := int64(len(p.seen.images()))
-	return recorded > 0 && bake.Serial(record.Image.Version) > recorded
 }

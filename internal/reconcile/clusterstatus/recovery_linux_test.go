@@ -142,7 +142,7 @@ var evidenceCases = map[string]struct {
 		m := s.addBackup(usualBackup())
 		m.Keys = raftdata.Keys{}
 		s.write("backups/"+m.Archive+".json", must.Get(json.Marshal(m)))
-	}, "", "shares", "before 0.5.0", ""},
+	}, "", "shares", "does not name its key shares", ""},
 	"no snapshot block": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups = nil }) }, "backup", "backup", "snapshot block", ""},
 	"bucket": {func(s *served) {
 		s.remove("backups/*.age")

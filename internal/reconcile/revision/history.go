@@ -23,7 +23,7 @@ type History struct {
 	Base    int            `json:"base"`
 }
 
-// Revision is a version of a directory that somebody has applied. Earlier releases record no settings and no origin.
+// Revision is a version of a directory that somebody has applied. Its settings and its origin may be unknown.
 type Revision struct {
 	Number   int       `json:"number"`
 	Author   string    `json:"author,omitempty"`
