@@ -16,7 +16,7 @@ type Result struct {
 	Distribution string `json:"distribution"`
 	Architecture string `json:"architecture"` // of the processor: "arm64"
 	Snapshot     string `json:"snapshot,omitempty"`
-	// Archives are the suites of the packages, with the time of their last update; those of a lock that an earlier version wrote are unknown.
+	// Archives are the suites of the packages, with the time of their last update, if the lock lists them.
 	Archives        []lock.Archive    `json:"archives,omitempty"`
 	SecurityUpdates bool              `json:"security_updates"`        // false: from a mirror without them
 	Profile         string            `json:"profile,omitempty"`       // "openbao/vm"

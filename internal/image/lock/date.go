@@ -6,7 +6,7 @@ import (
 )
 
 // Date returns the time up to which the packages contain the distribution's fixes: that of the archive with security
-// updates, or else of the newest archive. A lock of an earlier version has only the time of its snapshot.
+// updates, or else of the newest archive.
 func (f File) Date() (date time.Time) {
 	for _, a := range f.Archives {
 		if strings.HasSuffix(a.Suite, securitySuffix) {
@@ -17,7 +17,7 @@ func (f File) Date() (date time.Time) {
 		}
 	}
 	if date.IsZero() {
-		date, _ = time.Parse(snapshotLayout, f.Snapshot) // Parse has checked it
+		return f.snapshotTime()
 	}
 	return date
 }

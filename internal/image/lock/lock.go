@@ -19,7 +19,7 @@ const Name = "strongroom.lock"
 // Schema versions the file.
 const Schema = "strongroom.lock/v1"
 
-// AMD64 is the architecture of locks that name none, which all of earlier versions are.
+// AMD64 is the architecture of locks that name none.
 const AMD64 = "amd64"
 
 // File is a lock file. Its lists are sorted and have no duplicates.
@@ -30,7 +30,7 @@ type File struct {
 	Architecture string `json:"architecture,omitempty"`
 	// Snapshot is a timestamp on snapshot.debian.org with all packages, such as "20260131T000000Z".
 	Snapshot string `json:"snapshot"`
-	// Archives are the suites that the packages were resolved from. Locks of earlier versions have none.
+	// Archives are the suites that the packages were resolved from. An old lock has none.
 	Archives []Archive `json:"archives,omitempty"`
 	// Epoch is the timestamp of all files and file systems of the image, in seconds since 1970.
 	Epoch     int64     `json:"source_date_epoch"`
@@ -49,10 +49,9 @@ type Archive struct {
 // securitySuffix ends the name of the suite with security updates.
 const securitySuffix = "-security"
 
-// HasSecurityUpdates reports whether the packages were resolved with security updates. A lock of an earlier version tells it by its packages.
+// HasSecurityUpdates reports whether the packages were resolved with security updates.
 func (f File) HasSecurityUpdates() bool {
-	return slices.ContainsFunc(f.Archives, func(a Archive) bool { return strings.HasSuffix(a.Suite, securitySuffix) }) ||
-		slices.ContainsFunc(f.Packages, func(p Package) bool { return strings.HasSuffix(p.Archive, securitySuffix) })
+	return slices.ContainsFunc(f.Archives, func(a Archive) bool { return strings.HasSuffix(a.Suite, securitySuffix) }) || f.hasSecurityPackage()
 }
 
 // Requested are the packages that were requested by name. All others are their dependencies.
@@ -83,7 +82,7 @@ type Package struct {
 func (f File) Bytes() []byte {
 	f.Schema = Schema
 	if f.Architecture == AMD64 {
-		f.Architecture = "" // earlier versions read the file too, and its digest stays the same
+		f.Architecture = "" // the digest of a lock that names none must stay the same
 	}
 	f.sort()
 	packages, programs := f.Packages, f.Programs

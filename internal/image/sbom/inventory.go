@@ -12,8 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 )
 
-// Inventory returns the software in the image, from an SBOM of this release or of an earlier one. It leaves out the
-// licences.
+// Inventory returns the software in the image. It leaves out the licences.
 func (s Summary) Inventory() (Inventory, error) {
 	if !s.ours {
 		return Inventory{}, errors.New("imagebuild did not write this SBOM")
@@ -29,6 +28,9 @@ func (s Summary) Inventory() (Inventory, error) {
 		if c.path == "" && strings.HasPrefix(c.PURL, "pkg:golang/") {
 			modules[c.PURL] = Module{c.Name, c.Version}
 		}
+	}
+	if err := addOwnModules(modules, s.Components); err != nil {
+		return b, err
 	}
 	for _, c := range s.Components {
 		switch {
@@ -60,11 +62,10 @@ func (b *Inventory) addPackage(c Component) error {
 		p.Source, p.SourceVersion, _ = strings.Cut(q["upstream"], "@")
 	}
 	b.Packages = append(b.Packages, p)
+	distro := currentDistro(url.Namespace, q["distro"])
 	for _, d := range distribution.All() {
-		// Earlier releases wrote the code name.
 		r := releaseOf(d)
-		if slices.Contains(d.Layouts, distribution.Immutable) &&
-			(q["distro"] == r.id+"-"+r.version || d.ID == url.Namespace+"/"+q["distro"]) {
+		if slices.Contains(d.Layouts, distribution.Immutable) && distro == r.id+"-"+r.version {
 			b.Distribution = d.ID
 			return nil
 		}
@@ -73,17 +74,8 @@ func (b *Inventory) addPackage(c Component) error {
 }
 
 func (b *Inventory) addProgram(c Component, linked []string, modules map[string]Module) error {
-	p := Program{Path: c.path, SHA256: c.SHA256}
+	p := Program{Path: c.path, SHA256: c.SHA256, Main: modules[c.PURL]}
 	p.Committed, _ = time.Parse(time.RFC3339, c.committed) // it is optional
-	if main, ok := modules[c.PURL]; ok {
-		p.Main = main
-	} else if c.PURL != "" { // earlier releases did not list a program's own module
-		url, err := packageurl.FromString(c.PURL)
-		if err != nil {
-			return err
-		}
-		p.Main = Module{strings.TrimPrefix(url.Namespace+"/"+url.Name, "/"), c.Version}
-	}
 	for _, url := range linked {
 		m, ok := modules[url]
 		if !ok {

@@ -36,7 +36,7 @@ type Component struct {
 	PURL    string `json:"purl,omitempty"`
 	License string `json:"license,omitempty"` // SPDX expression; "" if unknown
 	SHA256  string `json:"sha256,omitempty"`
-	// Removed marks a package that only the bake used. Only the SBOMs of earlier releases list such packages.
+	// Removed marks a package that only the bake used. A bake no longer lists such packages.
 	Removed bool `json:"removed,omitempty"`
 
 	path, committed string // of a program
