@@ -7,13 +7,16 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // partition is an entry of a partition table, in sectors.
@@ -113,16 +116,21 @@ func (d diskFile) boot(r root) []partition {
 	return d.table()
 }
 
-// releasedRoot has the definitions with which the releases up to commit f9090bda partitioned disks. They must not be changed.
+// releasedRoot has the definitions with which the releases up to 0.2.0 partitioned disks.
 func releasedRoot(t *testing.T, p control.Profile) root {
 	t.Helper()
-	r, dir, padding := root{dir: t.TempDir()}, "/usr/lib/repart.d/", ""
+	sample := "partitions/clear"
 	if isEncrypted(p) {
-		dir, padding = "/usr/lib/strongroom/repart.d/", "PaddingWeight=800\nPaddingMinBytes=832M\n"
+		sample = "partitions/encrypted"
 	}
-	r.write(t, dir+"50-"+p.Server+".conf", "[Partition]\nType=linux-generic\nLabel=strongroom-"+p.Server+"\nWeight=600\nSizeMinBytes=512M\n", 0o644)
-	r.write(t, dir+"51-audit.conf", "[Partition]\nType=linux-generic\nLabel=strongroom-audit\nWeight=200\nSizeMinBytes=256M\n", 0o644)
-	r.write(t, "/usr/lib/repart.d/52-var.conf", "[Partition]\nType=var\nLabel=strongroom-var\nWeight=200\nSizeMinBytes=256M\n"+padding, 0o644)
+	frozen := surface.Directory(t, sample)
+	forServer := strings.NewReplacer("vault", p.Server)
+	r := root{dir: t.TempDir()}
+	for _, dir := range []string{"/usr/lib/repart.d/", "/usr/lib/strongroom/repart.d/"} {
+		for _, path := range must.Get(filepath.Glob(frozen + dir + "*.conf")) {
+			r.write(t, dir+forServer.Replace(filepath.Base(path)), forServer.Replace(string(must.Get(os.ReadFile(path)))), 0o644)
+		}
+	}
 	return r
 }
 

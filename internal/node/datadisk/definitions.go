@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // definitions are the directories from which one run of systemd-repart reads its definitions. A file hides those of the same name in later
@@ -24,15 +22,11 @@ var (
 	encrypted = definitions{"run/strongroom/repart.d", []string{"usr/lib/strongroom/repart.d"}}                     // strongroom-data.service
 )
 
-// The definition of the data partition is 53-SERVER.conf, which sorts after all others: only the last partition of a disk can grow. Earlier releases
-// called it 50-SERVER.conf, and so put the partition first.
+// The definition of the data partition is 53-SERVER.conf, which sorts after all others: only the last partition of a disk can grow.
 const (
-	dataFirst       = "50-"
 	dataLast        = "53-"
 	auditDefinition = "51-audit.conf"
 )
-
-const comesFirst = "the data partition comes first on this disk: see imagebuild help partitions"
 
 // keepExisting matches an encrypted partition. It has no label, file system or key, which only a new partition would need.
 const keepExisting = "[Partition]\nType=linux-generic\n"
@@ -65,39 +59,17 @@ func Arrange(root string) (string, error) {
 // arrange is Arrange for the directories with the definition of the data partition, which is at path. name is "SERVER.conf".
 func (d definitions) arrange(root, path, name string, labels []string) (string, error) {
 	data, audit := slices.Index(labels, prefix+strings.TrimSuffix(name, ".conf")), slices.Index(labels, prefix+"audit")
-	replaced, amended := d.customized(root, dataFirst+name)
-	switch {
-	case d.runtime == encrypted.runtime && audit >= 0 && data >= 0:
-		// strongroom-data.service has created both partitions and does not run again. systemd-repart.service enlarges the partition before
-		// it is unlocked, so that the mapping of LUKS has the new size too.
-		if data < audit {
-			return comesFirst, everyBoot.write(root, noPadding)
-		}
-		return "the encrypted data partition gets the free space behind it", everyBoot.write(root, noPadding, file{auditDefinition, keepExisting}, file{dataLast + name, keepExisting})
-	case replaced:
-		return "the image has its own " + dataFirst + name + ", which puts the data partition first", d.write(root, file{dataLast + name, ""})
-	case amended, data >= 0 && (audit < 0 || data < audit):
-		content, err := text.ReadFile(path)
-		if err != nil {
-			return "", err
-		}
-		return comesFirst, d.write(root, file{dataLast + name, ""}, file{dataFirst + name, string(content)})
+	isFirst := data >= 0 && (audit < 0 || data < audit)
+	isEncrypted := d.runtime == encrypted.runtime && audit >= 0 && data >= 0
+	if !isEncrypted {
+		return d.keepDataFirst(root, path, name, isFirst)
 	}
-	return "", nil
-}
-
-// customized reports whether a provisioner has replaced a definition that is empty in our overlay, or has added drop-ins for it.
-func (d definitions) customized(root, name string) (replaced, amended bool) {
-	for _, dir := range d.sources {
-		path := filepath.Join(root, dir, name)
-		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
-			replaced = true
-		}
-		if _, err := os.Stat(path + ".d"); err == nil {
-			amended = true
-		}
+	// strongroom-data.service has created both partitions and does not run again. systemd-repart.service enlarges the partition before
+	// it is unlocked, so that the mapping of LUKS has the new size too.
+	if isFirst {
+		return comesFirst, everyBoot.write(root, noPadding)
 	}
-	return replaced, amended
+	return "the encrypted data partition gets the free space behind it", everyBoot.write(root, noPadding, file{auditDefinition, keepExisting}, file{dataLast + name, keepExisting})
 }
 
 type file struct{ name, text string }
