@@ -184,7 +184,7 @@ func parseNetwork(text string) (p netip.Prefix, problem, hint string) {
 }
 
 // hasHidingComment reports whether a file sets hide_uninitialised in the form that the Terraform modules write. They
-// cannot know the image's release, and earlier releases refuse the key.
+// keep to it, because any change of their node.hcl replaces every machine.
 func hasHidingComment(src []byte) bool {
 	decoded, _ := text.UTF8(src) // The parser reports a wrong encoding.
 	for line := range strings.Lines(string(decoded)) {

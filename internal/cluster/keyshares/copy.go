@@ -16,7 +16,7 @@ const ProofLifetime = 90 * 24 * time.Hour
 type Proof struct {
 	Fingerprint string    `json:"fingerprint"` // of that envelope
 	Proven      time.Time `json:"proven,omitzero"`
-	// Unfetched means that the holder is known never to have decrypted it. Earlier releases recorded neither that nor dates.
+	// Unfetched means that the holder is known never to have decrypted it. An old copy has neither that nor dates.
 	Unfetched bool `json:"unfetched,omitempty"`
 }
 

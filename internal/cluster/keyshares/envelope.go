@@ -41,7 +41,7 @@ type Envelope struct {
 	Recipient  string `json:"recipient"`  // the age recipient, or the SHA-256 of the OpenPGP key
 	Ciphertext string `json:"ciphertext"`
 
-	// Earlier releases wrote none of the following fields.
+	// An old envelope has none of the following fields.
 
 	Made    time.Time `json:"made,omitzero"`
 	Holders []Holder  `json:"holders,omitempty"`
@@ -94,7 +94,7 @@ func (e Envelope) IsShare() bool { return e.Kind == UnsealKey || e.Kind == Recov
 // Owner is the name of the holder, or "provisioner".
 func (e Envelope) Owner() string { return e.What[strings.LastIndex(e.What, " ")+1:] }
 
-// Roster returns the holders of the set that a share belongs to. Earlier releases recorded only the threshold.
+// Roster returns the holders of the set that a share belongs to. It may have only the threshold.
 func (e Envelope) Roster() Roster { return Roster{e.Threshold, e.Holders} }
 
 // ID identifies the envelope among all others.

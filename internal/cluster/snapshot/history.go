@@ -11,7 +11,7 @@ import (
 // substitute, because it falls back when an earlier archive is restored into a new cluster. So each manifest continues the history that its
 // sink contains: see [History].
 
-// History is the place of an archive among the backups of its cluster in one sink. Earlier releases wrote none.
+// History is the place of an archive among the backups of its cluster in one sink. An old manifest has none.
 type History struct {
 	// Sequence is higher than that of every backup that the sink contained before. It is 0 if the sink could not be listed.
 	Sequence uint64 `json:"sequence,omitempty"`

@@ -38,11 +38,11 @@ type Manifest struct {
 	Snapshot    Sum       `json:"snapshot"`   // of the archive as received from the server
 	Encrypted   Sum       `json:"encrypted"`  // of the encrypted archive in the sink
 	Recipients  []string  `json:"recipients"` // Fingerprint of each age recipient
-	// Keys identifies the shares that the data requires. Earlier releases did not record it.
+	// Keys identifies the shares that the data requires. It is zero in an old manifest.
 	Keys raftdata.Keys `json:"key_shares,omitzero"`
 	// Escrow lets the admins of a directory open the archive although the copy with their new keys is lost.
 	Escrow certificates.Escrow `json:"key_escrow,omitzero"`
-	// Audit are the devices that the active node of OpenBao declared. Earlier releases did not record them.
+	// Audit are the devices that the active node of OpenBao declared. An old manifest lists none.
 	Audit auditdevice.Table `json:"audit_devices,omitempty"`
 	History
 
@@ -93,7 +93,7 @@ func name(cluster, clusterID string, at time.Time) string {
 	return stem + mark(clusterID, stem)
 }
 
-// mark returns the end of a name. Its digits show which cluster wrote an archive that has no manifest. Earlier releases wrote random ones.
+// mark returns the end of a name. Its digits show which cluster wrote an archive that has no manifest. Those of an old archive are random.
 func mark(clusterID, stem string) string {
 	sum := sha256.Sum256([]byte(clusterID + " " + stem))
 	return hex.EncodeToString(sum[:2]) + archiveSuffix

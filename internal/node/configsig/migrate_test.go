@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/configsig"
 )
 
@@ -25,4 +26,11 @@ func FuzzDetachLeavesOnlyOneCommentUnsigned(f *testing.F) {
 			t.Errorf("the voucher does not cover %q", rest)
 		}
 	})
+}
+
+func TestOldFileGivesUpItsVoucher(t *testing.T) {
+	document, v := configsig.Detach(surface.Data(t, "a84684a9/node-with-voucher.hcl"))
+	if !bytes.Equal(document, surface.Data(t, "14af6f49/reloaded/node.hcl")) || v == nil || string(v.Chain) != "chain" || string(v.Signature) != "signed" {
+		t.Errorf("got %q and %v", document, v)
+	}
 }
