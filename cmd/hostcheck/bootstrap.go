@@ -41,7 +41,7 @@ func bootstrapCommand() *cobra.Command {
   - tests the login of the agents, configures autopilot, and revokes the root token
 
 It prints and stores no secret in the clear. It does nothing if any member is initialised already. It refuses
-if a snapshot sink contains archives of a cluster with this name, unless replaces in the bootstrap block lists
+if a snapshot sink contains backups of a cluster with this name, unless replaces in the bootstrap block lists
 that cluster's id. It is safe to interrupt and run again. systemd runs it as hostcheck-bootstrap.service.
 
 "imagebuild help new-cluster" documents the block, the steps, and what to do after a crash.`,

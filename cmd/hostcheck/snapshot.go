@@ -34,7 +34,7 @@ func snapshotCommand() *cobra.Command {
 		Use:   "snapshot",
 		Short: "Back up the cluster with a Raft snapshot",
 		Long: `snapshot takes a Raft snapshot if one is due, verifies it, encrypts it, writes it to the sinks of the snapshot
-block in node.hcl, and reads it back from each. Then it deletes those of this cluster's archives that the
+block in node.hcl, and reads it back from each. Then it deletes those of this cluster's backups that the
 retention rules no longer keep. Only the active node takes snapshots; on other nodes it does nothing. It
 aborts a snapshot for which a step-down or a seal is waiting.
 
@@ -194,7 +194,7 @@ func printSnapshot(out io.Writer, r snapshot.Result) {
 			fmt.Fprintf(out, "%s: no snapshot due, the last one is %s\n", s.Sink, s.Archive)
 		}
 		if i := s.Ignored; i != nil && *i != (snapshot.Ignored{}) {
-			fmt.Fprintf(out, "%s: archives that are left alone: %d of other clusters, %d unverified, %d with a wrong date\n", s.Sink, i.OtherCluster, i.Unverified, i.WrongDate)
+			fmt.Fprintf(out, "%s: backups that are left alone: %d of other clusters, %d unverified, %d with a wrong date\n", s.Sink, i.OtherCluster, i.Unverified, i.WrongDate)
 		}
 		if s.Removed > 0 {
 			fmt.Fprintf(out, "%s: deleted %d expired files\n", s.Sink, s.Removed)

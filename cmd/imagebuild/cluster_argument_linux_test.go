@@ -114,9 +114,9 @@ func TestWhichClusterACommandActsOn(t *testing.T) {
 		{".", "", "rollout lab/out/image", "none"},
 		{".", "", "certificate sign lab/keys", "none"},
 		{"lab", "", "snapshot list backups", "none"},
-		{"lab", "", "snapshot verify archive", "none"},
-		{"lab", "", "snapshot rehearse archive --server vault", "none"},
-		{"lab", "", "snapshot rehearse archive", "lab"},
+		{"lab", "", "snapshot verify backup", "none"},
+		{"lab", "", "snapshot rehearse backup --server vault", "none"},
+		{"lab", "", "snapshot rehearse backup", "lab"},
 		{"lab", "", "fleet reports", "none"},
 	} {
 		t.Run(c.line, func(t *testing.T) {

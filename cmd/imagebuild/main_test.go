@@ -61,7 +61,7 @@ func TestExitCodes(t *testing.T) {
 		{"lock --update --program vault /nowhere/strongroom.lock", 64, `--program "vault": want path=file`},
 		{"snapshot rehearse", 64, "--server is required"},
 		{"snapshot rehearse --server vault", 64, "want one file or directory, got 0"},
-		{"snapshot rehearse --server vault --canary kv/x archive", 64, "require each other"},
+		{"snapshot rehearse --server vault --canary kv/x backup", 64, "require each other"},
 		{"snapshot rehearse --server vault /nowhere", 1, "no such file"},
 		{"lock --update --snapshot today /nowhere/strongroom.lock", 64, `invalid snapshot "today"`},
 		{"start", 1, "two arguments"},

@@ -42,7 +42,7 @@ func newSnapshotRehearseCommand() *cobra.Command {
 		Short: "Restore a snapshot in a temporary server, and save the result beside it",
 		Long: `rehearse proves that a backup can be restored. It restores the snapshot in a temporary server on the loopback
 interface, and checks that this server can be unsealed and has the cluster ID that the manifest states. If you name a
-folder, it uses the newest archive there.
+folder, it uses the newest backup there.
 
 The test changes nothing outside itself. The server stays a standby, so it connects to nothing but its seal. To read
 the secret of --canary, it becomes active in a network and a file system of its own, which requires Linux with user
@@ -52,14 +52,14 @@ The directory of a cluster supplies the newest backup in DIR/backups, its key, t
 and the nodes learn the result. Without DIR, --server is required. If OpenBao has the seal as a plugin, the server gets
 it from DIR, or from the image of --image.
 
-The rehearsal restores in the same way as "imagebuild snapshot restore", and the server has the request limits of a
-node. If you name the nodes' image with --image and the size of their data partition with --data-size, the rehearsal
-also fails if the archive would not fit on a node. With --node-config, it fails if OpenBao could not become active,
-because that node.hcl declares an audit device differently than the archive has stored it.
+The test restores in the same way as "imagebuild snapshot restore", and the server has the request limits of a
+node. If you name the nodes' image with --image and the size of their data partition with --data-size, the restore test
+also fails if the backup would not fit on a node. With --node-config, it fails if OpenBao could not become active,
+because that node.hcl declares an audit device differently than the backup has stored it.
 
-The result is saved beside the archive as ARCHIVE.restored.json, and the agent of the active node exports it as a
-metric. --format json prints the same document. The exit status is 1 if the archive could not be restored. If the
-rehearsal fails for any other reason, such as a full disk on this computer, no result is saved.
+The result is saved beside the backup as BACKUP.restored.json, and the agent of the active node exports it as a
+metric. --format json prints the same document. The exit status is 1 if the backup could not be restored. If the
+restore test fails for any other reason, such as a full disk on this computer, no result is saved.
 
 With auto-unseal, the test fails unless the seal decrypts the data. With a Shamir seal, too few shares are no failure if
 you use DIR, --share, --share-dir or --passive: the result then says that the server has stayed sealed, and the exit
@@ -89,11 +89,11 @@ status is 0. --share and --share-dir take encrypted key shares, and check that t
 	c.Flags().StringVar(&f.tokenFile, "canary-token", "", "`FILE` with a token that may read the secret of --canary")
 	c.Flags().StringVar(&f.directory, "scratch", "", "`DIR` for the server's storage, best on a tmpfs (default $TMPDIR or /tmp)")
 	c.Flags().StringVar(&f.image, "image", "", "use the request limits and the seal's plugin of the image in `DIR` (default: the limits that this version bakes)")
-	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "compare the audit blocks of the node.hcl in `FILE` with the archive; requires --image")
+	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "compare the audit blocks of the node.hcl in `FILE` with the backup; requires --image")
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
 	c.Flags().BoolVar(&f.passive, "passive", false, "accept that a Shamir seal stays sealed for lack of shares; every test is passive")
 	f.shares.register(c)
-	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`")
+	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the restore test after this `TIME`")
 	f.format = formatFlag(c, textOrJSON)
 	return onCluster(c, clusterUse{arguments: "[FILE | FOLDER]", fallback: func(args []string) fallback {
 		if len(args) > 0 && f.server != "" {

@@ -20,7 +20,7 @@ type rehearseShares struct {
 
 func (f *rehearseShares) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.file, "share", "", "use the encrypted share in `FILE`")
-	c.Flags().StringVar(&f.directory, "share-dir", "", "use the encrypted shares in `DIR` that the archive requires")
+	c.Flags().StringVar(&f.directory, "share-dir", "", "use the encrypted shares in `DIR` that the backup requires")
 	c.Flags().StringArrayVar(&f.identities, "share-identity", nil,
 		"decrypt shares with the age or SSH key in `FILE`; repeatable; the default is $"+holder.IdentityVariable+", or your key in ~/.ssh")
 }

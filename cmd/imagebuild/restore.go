@@ -34,18 +34,18 @@ type restoreFlags struct {
 func newSnapshotRestoreCommand() *cobra.Command {
 	var f restoreFlags
 	c := &cobra.Command{
-		Use:   "restore ARCHIVE",
+		Use:   "restore BACKUP",
 		Short: "Restore a snapshot into a cluster",
-		Long: `restore replaces all data of a cluster with the data in an archive. It decrypts the archive while it sends it to the
-active node, and waits until the cluster serves the restored data. It never writes the decrypted archive to a disk, and
+		Long: `restore replaces all data of a cluster with the data in a backup. It decrypts the backup while it sends it to the
+active node, and waits until the cluster serves the restored data. It never writes the decrypted backup to a disk, and
 you can interrupt it and run it again.
 
 The target is normally a new cluster, right after "vault operator init". To restore into a cluster that is in use, name
-its id with --replace-cluster, which --yes does not imply. The cluster stays unchanged if the archive is incomplete, if
+its id with --replace-cluster, which --yes does not imply. The cluster stays unchanged if the backup is incomplete, if
 the cluster's seal cannot decrypt it, or if a node reports too little free space.
 
-With --replace-cluster, the command first saves the cluster's present state, and stops if it cannot. That archive is
-encrypted to the key of --identity or of DIR, and goes into the folder "replaced" beside ARCHIVE or in DIR/backups.
+With --replace-cluster, the command first saves the cluster's present state, and stops if it cannot. That backup is
+encrypted to the key of --identity or of DIR, and goes into the folder "replaced" beside BACKUP or in DIR/backups.
 
 The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
 root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
@@ -75,7 +75,7 @@ directory may restore, so pass --with-token. For a cluster that is lost, use "im
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
-	onCluster(c, clusterUse{arguments: "[ARCHIVE]", fallback: withArgument(toVariables)})
+	onCluster(c, clusterUse{arguments: "[BACKUP]", fallback: withArgument(toVariables)})
 	return commandline.Changes(c, commandline.Change{
 		What: "the cluster of DIR or at VAULT_ADDR: replaces all its data with a backup",
 	})
@@ -90,7 +90,7 @@ func planRestore(archive string, p restore.Plan) commandline.Plan {
 		plan.Step("Save the present state of the cluster in %s.", p.SavesIn)
 	}
 	plan.Step("Replace all data of the cluster %s (id %s) at %s with %s.", p.ClusterName, p.ClusterID, p.Address, archive)
-	plan.Warn("Every secret, login and token that is not in the archive is lost.")
+	plan.Warn("Every secret, login and token that is not in the backup is lost.")
 	return plan
 }
 
@@ -102,7 +102,7 @@ func warnOfOtherShares(c *cobra.Command, plan *commandline.Plan, m *snapshot.Man
 	}
 	view, err := cluster.observe()
 	if err != nil {
-		plan.Warn("The archive's key shares cannot be checked: %v", hints.Render(err))
+		plan.Warn("The backup's key shares cannot be checked: %v", hints.Render(err))
 		return
 	}
 	if warning := shares.Read(cluster.run, view).RestoreWarning(m.Keys); warning != "" {
@@ -114,7 +114,7 @@ func warnOfOtherShares(c *cobra.Command, plan *commandline.Plan, m *snapshot.Man
 func (f *restoreFlags) check(c *cobra.Command, args []string) error {
 	var wrong []error
 	if !namesOneArchive(c, args) {
-		wrong = append(wrong, fmt.Errorf("want one archive, got %d", len(args)))
+		wrong = append(wrong, fmt.Errorf("want one backup, got %d", len(args)))
 	}
 	if (f.user == "") != (f.passwordFile == "") {
 		wrong = append(wrong, errors.New("--agent-user and --agent-password-file require each other"))
@@ -128,7 +128,7 @@ func (f *restoreFlags) check(c *cobra.Command, args []string) error {
 	return errors.Join(wrong...)
 }
 
-const unsealNow = "unseal all servers with the unseal keys of the archive (imagebuild unseal); " +
+const unsealNow = "unseal all servers with the unseal keys of the backup (imagebuild unseal); " +
 	"if that is another cluster's, first restart all machines"
 
 func (f *restoreFlags) run(c *cobra.Command, args []string) error {
@@ -202,7 +202,7 @@ func describeRestore(result restore.Result, dir clusterdir.Directory) string {
 		}
 		return text + afterRestore(dir)
 	}
-	text := "restored: the cluster " + id + " is active, and its logins and tokens are those of the archive\n"
+	text := "restored: the cluster " + id + " is active, and its logins and tokens are those of the backup\n"
 	if !result.NeedsRestart {
 		text += afterRestore(dir)
 	}

@@ -14,7 +14,7 @@ func TestSnapshotCommandsNameWhatIsMissing(t *testing.T) {
 		code                 int
 		want                 string
 	}{
-		{"restore", "", "", exitUsage, "want one archive, got 0"},
+		{"restore", "", "", exitUsage, "want one backup, got 0"},
 		{"restore a --agent-user me", "", "", exitUsage, "--agent-user and --agent-password-file require each other"},
 		{"restore a --timeout 0s", "", "", exitUsage, "--timeout: 0s is not positive"},
 		{"restore a", "", "token", exitFailure, "VAULT_ADDR is not set"},

@@ -35,17 +35,17 @@ func newSnapshotFetchCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "fetch DIRECTORY",
 		Short: "Copy the encrypted backups and the audit log to this machine",
-		Long: `fetch copies the archives that a directory lacks, with their manifests, and the pieces of the audit log. It asks all
+		Long: `fetch copies the backups that a directory lacks, with their manifests, and the pieces of the audit log. It asks all
 members, which read their own sinks, so it requires the role fetcher or admin but no credentials of a store. A file
 appears only when it matches its checksum. The command deletes nothing, asks nothing, and prints only what is new, so
-it suits a daily job. At the end it tells the nodes what it has copied, and about the latest rehearsal in the directory.
+it suits a daily job. At the end it tells the nodes what it has copied, and about the latest restore test in the directory.
 
 The copies go to FOLDER, or else to DIR/backups.
 
 When the cluster is lost, read its object stores directly: pass --from-store with the cluster's directory, or else
 --node-config with the credentials that "imagebuild snapshot list" describes.
 
-The exit status is 1 if a node, a sink, an archive or a piece has failed, or if there is no archive. The rest is still
+The exit status is 1 if a node, a sink, a backup or a piece has failed, or if there is no backup. The rest is still
 copied.`,
 		Example: `  imagebuild snapshot fetch prod
   imagebuild snapshot fetch prod --from-store --newest
@@ -54,7 +54,7 @@ copied.`,
 		RunE: f.run,
 	}
 	f.register(c)
-	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest archive, and no audit log")
+	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest backup, and no audit log")
 	c.Flags().BoolVar(&f.fromStore, "from-store", false, "read the object stores of the cluster's directory, and ask no node")
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "read the object stores of the node.hcl in `FILE`, and ask no node")
 	c.Flags().StringVar(&f.ca, "ca", "", "with --from-store or --node-config, also trust the CA certificates in `FILE`")
@@ -199,7 +199,7 @@ func checkMayFetch(c *cobra.Command, statuses auditfetch.Statuses) error {
 		case s.Result.Image.FeatureLevel.Has(feature.SafeDefaults):
 			return notAFetcher(clusterOf(c), hello.Client)
 		}
-		refusal = hints.With(errors.New("the nodes run a release before 0.6.0, which hands out archives only to admins"),
+		refusal = hints.With(errors.New("the nodes run a release before 0.6.0, which hands out backups only to admins"),
 			"have an admin roll out a current image, which knows the role fetcher")
 	}
 	return refusal
@@ -234,7 +234,7 @@ func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupf
 			map[string]any{"schema": "strongroom.snapshot-fetch/v1", "directory": directory, "archives": fetched,
 				"audit": map[string]any{"new_pieces": audit.Pieces, "new_bytes": audit.Bytes}})
 	}
-	rows := [][]string{{"ARCHIVE", "SIZE", "FROM"}}
+	rows := [][]string{{"BACKUP", "SIZE", "FROM"}}
 	for _, added := range backupfetch.New(fetched) {
 		rows = append(rows, []string{added.Manifest.Archive, restore.Size(added.Manifest.Encrypted.Size), added.From})
 	}

@@ -26,9 +26,9 @@ func newSnapshotListCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list (DIRECTORY | --node-config FILE)",
 		Short: "List the backups in a directory, or in the sinks of a node.hcl",
-		Long: `list shows the archives in each place, the newest first, with their cluster and the result of their rehearsal. It reads
+		Long: `list shows the backups in each place, the newest first, with their cluster and the result of their restore test. It reads
 only the manifests, so it needs neither the private key nor a running cluster. "imagebuild snapshot verify" checks the
-content of an archive. With the directory of a cluster, list shows the copies in DIR/backups.
+content of a backup. With the directory of a cluster, list shows the copies in DIR/backups.
 
 With --node-config, it lists the object stores of the snapshot block. It does not use the nodes' identity, but your own
 credentials in these environment variables:
@@ -37,7 +37,7 @@ credentials in these environment variables:
   gcs      GOOGLE_OAUTH_ACCESS_TOKEN
   azblob   AZURE_STORAGE_ACCESS_TOKEN
 
-A file sink is on a node. Copy its archives with "imagebuild snapshot fetch", and name DIR or the FOLDER. The exit status
+A file sink is on a node. Copy its backups with "imagebuild snapshot fetch", and name DIR or the FOLDER. The exit status
 is 1 if a store cannot be read.`,
 		Example: `  imagebuild snapshot list prod
   imagebuild snapshot list /srv/backup
@@ -132,19 +132,19 @@ func objectStoresOf(c *cobra.Command, file string) ([]node.SnapshotSink, error) 
 	}
 	if len(stores) == 0 {
 		return nil, hints.With(fmt.Errorf("%s has no sink in an object store", file),
-			"copy the archives from the nodes with imagebuild snapshot fetch DIRECTORY")
+			"copy the backups from the nodes with imagebuild snapshot fetch DIRECTORY")
 	}
 	return stores, nil
 }
 
 func printListings(c *cobra.Command, format string, listings []snapshot.Listing) error {
 	var failures []error
-	rows := [][]string{{"SINK", "ARCHIVE", "TAKEN", "SIZE", "CLUSTER ID", "STATE"}}
+	rows := [][]string{{"SINK", "BACKUP", "TAKEN", "SIZE", "CLUSTER ID", "STATE"}}
 	for _, l := range listings {
 		if l.Error != "" {
 			failures = append(failures, fmt.Errorf("list %s: %s", l.Sink, l.Error))
 		} else if len(l.Archives) == 0 {
-			c.PrintErrln(page.Printable(l.Sink) + " contains no archives")
+			c.PrintErrln(page.Printable(l.Sink) + " contains no backups")
 		}
 		for _, a := range l.Archives {
 			var cluster string
@@ -170,7 +170,7 @@ func archiveState(a snapshot.Listed) string {
 	case a.Rehearsal == nil:
 		return "complete"
 	case a.Rehearsal.Error != "":
-		return "its rehearsal has failed: " + a.Rehearsal.Error
+		return "its restore test has failed: " + a.Rehearsal.Error
 	case a.Rehearsal.Sealed != "":
 		return "restored in a test on " + a.Rehearsal.At.UTC().Format(time.DateOnly) + ", but not decrypted"
 	}

@@ -92,7 +92,7 @@ func TestSnapshotListReadsEachStoreWithTheUsersCredentials(t *testing.T) {
 	fetch := []string{"snapshot", "fetch", t.TempDir(), "--node-config", config, "--ca", ca}
 	for _, added := range []int{1, 0} {
 		if code, out, stderr := cli(fetch...); code != exitOK || strings.Count(out, storedArchive) != added {
-			t.Errorf("fetch: exit status %d, want %d new archives:\n%s%s", code, added, out, stderr)
+			t.Errorf("fetch: exit status %d, want %d new backups:\n%s%s", code, added, out, stderr)
 		}
 	}
 	t.Setenv("GOOGLE_OAUTH_ACCESS_TOKEN", "")

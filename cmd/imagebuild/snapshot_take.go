@@ -21,7 +21,7 @@ func newSnapshotTakeCommand() *cobra.Command {
 		Use:   "take",
 		Short: "Take a backup now",
 		Long: `take finds the active node, and has it write a new backup to every sink of its snapshot block. It returns when each
-archive has been verified and read back, and fails if any sink has failed. The backup does not pass through this
+backup has been verified and read back, and fails if any sink has failed. The backup does not pass through this
 machine. The command requires the role operator.`,
 		Example: `  imagebuild snapshot take prod`,
 		Args:    noArguments,
@@ -39,7 +39,7 @@ machine. The command requires the role operator.`,
 				return err
 			}
 			var failures []error
-			rows := [][]string{{"NODE", "SINK", "ARCHIVE", "BYTES"}}
+			rows := [][]string{{"NODE", "SINK", "BACKUP", "BYTES"}}
 			for _, s := range result.Sinks {
 				if s.Stored && s.Error == "" {
 					rows = append(rows, []string{n.Address, s.Sink, s.Archive, strconv.FormatInt(s.Bytes, 10)})

@@ -59,7 +59,7 @@ Exit codes:
 	c.Flags().BoolVar(&f.options.Update, "update", false, "also take the fixes of Debian and of the server")
 	c.Flags().StringSliceVar(&f.options.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
 	c.Flags().StringVar(&f.options.ReplaceKey, "replace-key", "", "replace a `KEY` as status advises: image, next-ca or ca")
-	c.Flags().StringVar(&f.options.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
+	c.Flags().StringVar(&f.options.Restore, "restore", "", "start a lost cluster from this `BACKUP`, or from the newest one in a directory")
 	c.Flags().BoolVar(&f.options.AllowOutdated, "allow-outdated", false, "apply this copy even if that undoes changes which it has not seen")
 	c.Flags().BoolVar(&f.options.NoBackup, "no-backup", false, "go on even if no new backup is off the nodes, or their store refuses you")
 	c.Flags().BoolVar(&f.overrule, "overrule", false, "set both --allow-outdated and --no-backup")

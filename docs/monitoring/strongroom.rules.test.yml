@@ -335,7 +335,7 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:a is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+              description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
       - {alertname: StrongroomSnapshotNone, eval_time: 1h}
       - alertname: StrongroomSnapshotNone
         eval_time: 4h
@@ -343,15 +343,15 @@ tests:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
               summary: "n3 is the active node, and has found no backup of its cluster"
-              description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why. See imagebuild help backup-fails."
+              description: "No sink in its node.hcl contains a verified backup of this cluster. The journal of hostcheck-snapshot.service says why. See imagebuild help backup-fails."
       - {alertname: StrongroomRestoreFailed, eval_time: 9h}
       - alertname: StrongroomRestoreFailed
         eval_time: 12h
         exp_alerts:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
             exp_annotations:
-              summary: "The last rehearsal of a restore of eu from s3:b has failed"
-              description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason. See imagebuild help restore-test."
+              summary: "The last restore test of eu from s3:b has failed"
+              description: "The backup may be unusable. The result next to the backup (BACKUP.restored.json) contains the reason. See imagebuild help restore-test."
 
   # No date in the future silences the alert: neither that of the active node (s3:a), nor that of a former one (s3:b, s3:c), not even once it has
   # arrived (s3:d). Nor does it raise the alert for a sink with a recent backup (s3:e).
@@ -376,19 +376,19 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:a is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+              description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:b is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+              description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:c"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:c is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+              description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:d"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:d is older than a day"
-              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+              description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
 
   # The active node n1 fails for one sink and finds another cluster's archives in it. What the former active node n2 knew does not count. The runs
   # of n3 fail before they reach a sink.
@@ -424,7 +424,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: eu, sink: "s3:a", reason: other_cluster}
             exp_annotations:
-              summary: "s3:a contains 7 archives named eu that are left alone: other_cluster"
+              summary: "s3:a contains 7 backups named eu that are left alone: other_cluster"
               description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and imagebuild help backup-fails says what to do."
 
   # n1 has a byte less than a tenth, until its disk is enlarged; n2 has a tenth, and a full audit partition.
@@ -457,7 +457,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1, partition: var}
             exp_annotations:
               summary: "/var of n1 is nearly full"
-              description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: see imagebuild help disk-alerts."
+              description: "Less than a tenth is free. It holds the journal, the node's state and the backups of a file sink: see imagebuild help disk-alerts."
 
   # n1 would be full in two days, and n2 in three weeks. n3 is new, and has received a database that fills a fifth of its partition.
   - interval: 1m

@@ -377,7 +377,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "/var of {{ or $labels.node $labels.instance }} is nearly full"
-          description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: see imagebuild help disk-alerts."
+          description: "Less than a tenth is free. It holds the journal, the node's state and the backups of a file sink: see imagebuild help disk-alerts."
 
   - name: strongroom-logs
     rules:
@@ -535,14 +535,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The newest backup of the cluster {{ $labels.cluster }} in {{ $labels.sink }} is older than a day"
-          description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
+          description: "No backup has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed. See imagebuild help backup-fails."
       - alert: StrongroomSnapshotNone
         expr: hostcheck_snapshot_active == 1 unless on (instance) hostcheck_snapshot_verified_timestamp_seconds
         for: 2h
         labels: {severity: critical}
         annotations:
           summary: "{{ or $labels.node $labels.instance }} is the active node, and has found no backup of its cluster"
-          description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why. See imagebuild help backup-fails."
+          description: "No sink in its node.hcl contains a verified backup of this cluster. The journal of hostcheck-snapshot.service says why. See imagebuild help backup-fails."
       - alert: StrongroomSnapshotFailing
         # This needs no date, and also covers a sink that has never had a backup.
         expr: >-
@@ -558,7 +558,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.sink }} contains {{ $value }} archives named {{ $labels.cluster }} that are left alone: {{ $labels.reason }}"
+          summary: "{{ $labels.sink }} contains {{ $value }} backups named {{ $labels.cluster }} that are left alone: {{ $labels.reason }}"
           description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and imagebuild help backup-fails says what to do."
       - alert: StrongroomRecoveryUnproven
         # One member's knowledge is enough. A date in the future counts as 0.
@@ -579,5 +579,5 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "The last rehearsal of a restore of {{ $labels.cluster }} from {{ $labels.sink }} has failed"
-          description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason. See imagebuild help restore-test."
+          summary: "The last restore test of {{ $labels.cluster }} from {{ $labels.sink }} has failed"
+          description: "The backup may be unusable. The result next to the backup (BACKUP.restored.json) contains the reason. See imagebuild help restore-test."

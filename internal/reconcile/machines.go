@@ -83,7 +83,7 @@ func (p *machinePlanner) decide() {
 		refusal = errors.Join(refusal, p.lostError())
 	case p.hasOnlySuccessors():
 		refusal = hints.With(errors.New("the cluster has existed, but all machines of its group are new, and have no data"),
-			"if earlier machines exist outside the group, start them; if they are lost, run "+p.Dir.Command("up", "--restore", "ARCHIVE"))
+			"if earlier machines exist outside the group, start them; if they are lost, run "+p.Dir.Command("up", "--restore", "BACKUP"))
 	case p.isGroup():
 		refusal = p.planGroup()
 	default:

@@ -49,7 +49,7 @@ func (p *machinePlanner) lostError() error {
 		problems = append(problems, m.Problem)
 	}
 	lost := hints.With(ErrLost, "if its machines still exist, correct "+p.listing.File+" or switch them on; if they are lost, run "+
-		p.Dir.Command("up", "--restore", "ARCHIVE"))
+		p.Dir.Command("up", "--restore", "BACKUP"))
 	return errors.Join(append(problems, hints.With(lost, p.listing.LostHint))...)
 }
 
@@ -62,7 +62,7 @@ func (p *machinePlanner) checkReplacement() error {
 		return hints.With(errors.New("--replace-machine names several machines"), "replace one at a time")
 	case len(p.listing.Machines) == 1 && p.isToBeReplaced(p.listing.Machines[0]):
 		return hints.With(fmt.Errorf("%s is the only machine, so its data would be lost", p.listing.Machines[0].Name),
-			"add machines first, or add --restore ARCHIVE")
+			"add machines first, or add --restore BACKUP")
 	}
 	return nil
 }
@@ -119,6 +119,6 @@ func (p *machinePlanner) checkAllAreNamed(earlier []platform.Machine) error {
 	for _, m := range unnamed {
 		flags = append(flags, "--replace-machine", m.Name)
 	}
-	return hints.With(fmt.Errorf("%s may still exist, and may hold newer data than the archive", listMachines(unnamed)),
+	return hints.With(fmt.Errorf("%s may still exist, and may hold newer data than the backup", listMachines(unnamed)),
 		"bring the cluster back with "+p.Dir.Command("up")+"; if that data is lost, add "+hints.Quote(flags...))
 }

@@ -21,7 +21,7 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 	if err != nil || len(steps) > 0 {
 		return steps, err
 	}
-	u.Say("An earlier run has restored the archive. This run finishes that restore: it restores nothing again, and erases no machine.")
+	u.Say("An earlier run has restored the backup. This run finishes that restore: it restores nothing again, and erases no machine.")
 	if u.mayWrite() {
 		err = backups.ContinueRestore(u.Run)
 	}

@@ -39,7 +39,7 @@ var (
 	snapshotFailed   = desc("hostcheck_snapshot_failed", "1 if the last run failed for this sink, otherwise 0.", "sink")
 	snapshotInfo     = desc("hostcheck_snapshot_info", "Newest verified snapshot in the sink, with the seal type and key that a restore needs. The value is always 1.", "sink", "archive", "seal", "key_id")
 	snapshotRestored = desc("hostcheck_snapshot_restored_timestamp_seconds", "Unix time of the last successful restore test of a snapshot from this sink.", "sink")
-	snapshotIgnored  = desc("hostcheck_snapshot_ignored_archives", "Number of archives with the cluster's name in the sink that are neither counted as backups nor deleted.", "sink", "reason")
+	snapshotIgnored  = desc("hostcheck_snapshot_ignored_archives", "Number of backups with the cluster's name in the sink that are neither counted nor deleted.", "sink", "reason")
 	restoreFailed    = desc("hostcheck_snapshot_restore_failed", "1 if the last restore test of a snapshot from this sink failed, otherwise 0.", "sink")
 )
 

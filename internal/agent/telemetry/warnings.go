@@ -194,7 +194,7 @@ func (w *warnings) checkBackups() {
 		}
 		for _, reason := range slices.Sorted(maps.Keys(sink.Ignored)) {
 			if count := sink.Ignored[reason]; count > 0 {
-				w.add("SnapshotIgnored", "backup-fails", "%s contains archives that are left alone (%d: %s)", sink.Sink, count, reason)
+				w.add("SnapshotIgnored", "backup-fails", "%s contains backups that are left alone (%d: %s)", sink.Sink, count, reason)
 			}
 		}
 	}

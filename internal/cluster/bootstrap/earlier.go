@@ -46,7 +46,7 @@ func (r *run) checkEarlier(ctx context.Context) error {
 				"the bootstrap waits until it can list and read every sink of the snapshot block: check firewall.egress and the permissions (see imagebuild help backup-permissions)")
 		}
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
-			found(id, fmt.Sprintf("%s contains %d of its archives", sink.Name(), clusters[id]))
+			found(id, fmt.Sprintf("%s contains %d of its backups", sink.Name(), clusters[id]))
 		}
 	}
 	if len(ids) == 0 {

@@ -59,18 +59,18 @@ func TestTracesOfAnEarlierClusterPreventANewOne(t *testing.T) {
 		replaces []string
 		want     string // in the error; empty: the node may initialise
 	}{
-		"no archives":               {sink: backupsOf(t, "test")},
-		"archives of another name":  {sink: backupsOf(t, "test.eu", "c1")},
-		"archives":                  {sink: backupsOf(t, "test", "c1", "c1"), want: `contains 2 of its archives (cluster id "c1")`},
-		"archives that it replaces": {sink: backupsOf(t, "test", "c1", ""), replaces: []string{"c1", "unknown"}},
-		"archives of its successor": {sink: backupsOf(t, "test", "c1", "c2"), replaces: []string{"c1"}, want: `replaces = ["c1", "c2"]`},
-		"no manifest":               {sink: backupsOf(t, "test", ""), want: `replaces = ["unknown"]`},
-		"no listing":                {sink: hangingSink{}, replaces: []string{"unknown"}, want: "cannot tell whether"},
-		"no reading":                {sink: unreadableSink{backupsOf(t, "test", "c1")}, replaces: []string{"unknown"}, want: "access denied"},
-		"it was a member":           {sink: backupsOf(t, "test"), mark: `{"node_id":"n1","cluster_id":"c1"}`, want: "this node was a member"},
-		"a member of a replaced":    {sink: backupsOf(t, "test"), mark: `{"node_id":"n1","cluster_id":"c1"}`, replaces: []string{"c1"}},
-		"the mark of another node":  {sink: backupsOf(t, "test"), mark: `{"node_id":"n0","cluster_id":"c1"}`},
-		"a damaged mark":            {sink: backupsOf(t, "test"), mark: "{", want: "cannot tell whether this node was a member"},
+		"no backups":               {sink: backupsOf(t, "test")},
+		"backups of another name":  {sink: backupsOf(t, "test.eu", "c1")},
+		"archives":                 {sink: backupsOf(t, "test", "c1", "c1"), want: `contains 2 of its backups (cluster id "c1")`},
+		"backups that it replaces": {sink: backupsOf(t, "test", "c1", ""), replaces: []string{"c1", "unknown"}},
+		"backups of its successor": {sink: backupsOf(t, "test", "c1", "c2"), replaces: []string{"c1"}, want: `replaces = ["c1", "c2"]`},
+		"no manifest":              {sink: backupsOf(t, "test", ""), want: `replaces = ["unknown"]`},
+		"no listing":               {sink: hangingSink{}, replaces: []string{"unknown"}, want: "cannot tell whether"},
+		"no reading":               {sink: unreadableSink{backupsOf(t, "test", "c1")}, replaces: []string{"unknown"}, want: "access denied"},
+		"it was a member":          {sink: backupsOf(t, "test"), mark: `{"node_id":"n1","cluster_id":"c1"}`, want: "this node was a member"},
+		"a member of a replaced":   {sink: backupsOf(t, "test"), mark: `{"node_id":"n1","cluster_id":"c1"}`, replaces: []string{"c1"}},
+		"the mark of another node": {sink: backupsOf(t, "test"), mark: `{"node_id":"n0","cluster_id":"c1"}`},
+		"a damaged mark":           {sink: backupsOf(t, "test"), mark: "{", want: "cannot tell whether this node was a member"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &run{config: &node.Bootstrap{Here: true, Replaces: c.replaces}, Options: Options{

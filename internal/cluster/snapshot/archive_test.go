@@ -108,7 +108,7 @@ func TestVerifyEveryByteCounts(t *testing.T) {
 		}
 	}
 	if _, err := Verify(bytes.NewReader(append(whole, 0))); err == nil {
-		t.Error("a byte behind the archive is not noticed")
+		t.Error("a byte behind the backup is not noticed")
 	}
 }
 

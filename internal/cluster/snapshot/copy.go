@@ -54,7 +54,7 @@ func (f File) Copy(ctx context.Context, m Manifest, download func(io.Writer) err
 	return objectstore.Put(ctx, f, m.Archive+manifestSuffix, manifest)
 }
 
-var errNotAsManifest = errors.New("the archive differs from what its manifest describes")
+var errNotAsManifest = errors.New("the backup differs from what its manifest describes")
 
 type boundedCounter struct {
 	*counter

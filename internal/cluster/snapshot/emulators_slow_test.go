@@ -123,7 +123,7 @@ func TestVersityGWRetention(t *testing.T) {
 		}
 	}
 	if names := list(t, s); len(names) != 4 {
-		t.Errorf("the store has %v, want two archives with their manifests", names)
+		t.Errorf("the store has %v, want two backups with their manifests", names)
 	}
 }
 

@@ -57,7 +57,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 		}()
 		r, err := taker(t, source, k, sink).Run(t.Context(), true)
 		if err != nil || !bytes.Equal(opened(t, sink, r.Sinks[0].Archive, k), archive) {
-			t.Errorf("the stored archive differs: %v", err)
+			t.Errorf("the stored backup differs: %v", err)
 		}
 	})
 }
@@ -74,7 +74,7 @@ func TestSinkFailsHalfway(t *testing.T) {
 			}
 			empty(t, full.File)
 			if len(sinks) == 2 && !bytes.Equal(opened(t, good, r.Sinks[1].Archive, k), source.archive) {
-				t.Error("the archive in the other sink differs")
+				t.Error("the backup in the other sink differs")
 			}
 		}
 	})
@@ -144,7 +144,7 @@ func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
 				}
 				for i, s := range tk.Sinks {
 					if r.Sinks[i].Error == "" && !bytes.Equal(opened(t, s, r.Sinks[i].Archive, k), source.archive) {
-						t.Errorf("the archive in sink %d differs", i)
+						t.Errorf("the backup in sink %d differs", i)
 					}
 				}
 			})

@@ -260,7 +260,7 @@ func TestWrongClockNeitherStopsBackupsNorDeletesThem(t *testing.T) {
 	for _, wrong := range []time.Duration{3 * time.Hour, day, 10 * year, -7 * time.Hour, -day, -50 * year} {
 		for _, runs := range []int{1, 3, 30} {
 			for _, format := range []string{"released", "current"} {
-				t.Run(fmt.Sprint(wrong, " for ", runs, " runs after archives in the ", format, " format"), func(t *testing.T) {
+				t.Run(fmt.Sprint(wrong, " for ", runs, " runs after backups in the ", format, " format"), func(t *testing.T) {
 					s := newSite(t)
 					taken := map[string]time.Time{}
 					for range 8 {

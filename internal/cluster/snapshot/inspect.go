@@ -11,7 +11,7 @@ import (
 )
 
 // ErrOtherKey means that an archive is encrypted to none of the keys at hand.
-var ErrOtherKey = errors.New("the archive is encrypted to other keys")
+var ErrOtherKey = errors.New("the backup is encrypted to other keys")
 
 // IsEncryptedTo reports whether the manifest lists an age recipient.
 func (m Manifest) IsEncryptedTo(recipient string) bool {

@@ -138,7 +138,7 @@ func (a *Listed) describe(ctx context.Context, s Sink, there map[string]bool) er
 	}
 	content, err := get(ctx, s, a.Name+rehearsalSuffix)
 	if err != nil {
-		return fmt.Errorf("cannot fetch the result of its rehearsal: %w", err)
+		return fmt.Errorf("cannot fetch the result of its restore test: %w", err)
 	}
 	r, err := ParseRehearsal(content, a.Name)
 	if err != nil {

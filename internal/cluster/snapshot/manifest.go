@@ -112,7 +112,7 @@ var nameForm = sync.OnceValue(func() *regexp.Regexp {
 // CheckName returns an error unless a text is the name of an archive, which is also safe as the name of a file.
 func CheckName(archive string) error {
 	if !nameForm().MatchString(archive) {
-		return fmt.Errorf("%.80q is not the name of an archive", archive)
+		return fmt.Errorf("%.80q is not the name of a backup", archive)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func ParseManifest(content []byte, archive string) (Manifest, error) {
 	case m.Schema != Schema:
 		return m, fmt.Errorf("cannot read the manifest of %s: schema %.40q, want %s", archive, m.Schema, Schema)
 	case m.Archive != archive:
-		return m, fmt.Errorf("the manifest of %s belongs to another archive", archive)
+		return m, fmt.Errorf("the manifest of %s belongs to another backup", archive)
 	case m.Encrypted.Size <= 0 || len(m.Encrypted.SHA256) != 64 || strings.Trim(m.Encrypted.SHA256, "0123456789abcdef") != "":
 		return m, fmt.Errorf("the manifest of %s has no valid size and checksum", archive)
 	case m.Verified.IsZero():

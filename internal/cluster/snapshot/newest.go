@@ -33,7 +33,7 @@ func Newest(directory string) (string, error) {
 		}
 	}
 	if newest == "" {
-		return "", hints.With(fmt.Errorf("%s: no archive with a manifest", directory), "archives are named CLUSTER.TIME.DIGITS.snap.age, with the manifest in the same name with .json appended")
+		return "", hints.With(fmt.Errorf("%s: no backup with a manifest", directory), "backups are named CLUSTER.TIME.DIGITS.snap.age, with the manifest in the same name with .json appended")
 	}
 	// An invalid manifest or a damaged archive is not skipped: the caller's check has to report it.
 	ctx, s := context.Background(), newShelf(File{directory}, cluster, "")

@@ -77,7 +77,7 @@ func TestRealCluster(t *testing.T) {
 		})
 	}}
 	if _, err := taker(t, changing, k, sink).Run(t.Context(), true); err == nil {
-		t.Error("an archive counts, over which the lead has changed")
+		t.Error("a backup counts, over which the lead has changed")
 	}
 	if after, err := sink.List(t.Context()); err != nil || len(after) != len(before) {
 		t.Errorf("%v became %v, %v", before, after, err)

@@ -15,7 +15,7 @@ import (
 const RehearsalSchema = "strongroom.snapshot-restore/v1"
 
 // Rehearsal is the result of a restore test: of restoring an archive to a temporary server. It is stored beside the archive, as
-// ARCHIVE.restored.json. imagebuild snapshot rehearse writes it, on a machine with a private key; the active node exports it as metrics.
+// BACKUP.restored.json. imagebuild snapshot rehearse writes it, on a machine with a private key; the active node exports it as metrics.
 type Rehearsal struct {
 	Schema  string    `json:"schema"`
 	Archive string    `json:"archive"`
@@ -46,7 +46,7 @@ func ParseRehearsal(content []byte, archive string) (Rehearsal, error) {
 		return r, fmt.Errorf("cannot read the restore test of %s: %w", archive, err)
 	}
 	if r.Schema != RehearsalSchema || r.Archive != archive || r.At.IsZero() {
-		return r, fmt.Errorf("cannot read the restore test of %s: wrong archive or schema, want schema %s", archive, RehearsalSchema)
+		return r, fmt.Errorf("cannot read the restore test of %s: wrong backup or schema, want schema %s", archive, RehearsalSchema)
 	}
 	return r, nil
 }
@@ -73,7 +73,7 @@ func AddRehearsal(ctx context.Context, s Sink, r Rehearsal) error {
 		return err
 	}
 	if m.Encrypted.SHA256 != r.SHA256 {
-		return fmt.Errorf("the rehearsed copy of %s differs from the archive", r.Archive)
+		return fmt.Errorf("the rehearsed copy of %s differs from the backup", r.Archive)
 	}
 	content, _ := get(ctx, s, r.Archive+rehearsalSuffix) // A result that cannot be read is replaced.
 	stored, err := ParseRehearsal(content, r.Archive)

@@ -31,7 +31,7 @@ type sparingUpload struct {
 
 func (u sparingUpload) Write(p []byte) (int, error) {
 	if int64(len(p)) > u.in.spare(u.in.Directory) {
-		return 0, hints.With(fmt.Errorf("the archive would fill the file system of %s", u.in.Directory),
+		return 0, hints.With(fmt.Errorf("the backup would fill the file system of %s", u.in.Directory),
 			"reduce keep_least in node.hcl, or replace the sink with an object store")
 	}
 	return u.Upload.Write(p)
@@ -48,7 +48,7 @@ func (t *Taker) makeRoom(ctx context.Context, d nodeDirectory, v inventory) (rem
 		}
 		files, err := prune(ctx, d, [][]string{b.files()}, "")
 		removed += files
-		t.Log.Warn("deleting an archive early, because the disk is nearly full", "sink", d.Name(), "archive", b.Archive, "error", err)
+		t.Log.Warn("deleting a backup early, because the disk is nearly full", "sink", d.Name(), "archive", b.Archive, "error", err)
 	}
 	return removed
 }

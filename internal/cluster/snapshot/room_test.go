@@ -28,7 +28,7 @@ func TestFileSinkOfANodeLeavesRoomAndKeepsTheLeast(t *testing.T) {
 		last = must.Get(tk.Run(t.Context(), true)).Sinks[0].Archive
 	}
 	if kept := len(archives()); kept != 4 {
-		t.Errorf("room for five archives holds %d, want 4", kept)
+		t.Errorf("room for five backups holds %d, want 4", kept)
 	}
 
 	room = size
@@ -37,6 +37,6 @@ func TestFileSinkOfANodeLeavesRoomAndKeepsTheLeast(t *testing.T) {
 		t.Errorf("without room: %v", err)
 	}
 	if kept := len(archives()); kept != tk.Retention.Least || !files.Has(last) {
-		t.Errorf("without room, %d archives are kept, want the newest %d", kept, tk.Retention.Least)
+		t.Errorf("without room, %d backups are kept, want the newest %d", kept, tk.Retention.Least)
 	}
 }

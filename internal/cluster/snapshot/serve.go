@@ -89,16 +89,16 @@ const maxNamed = 10
 
 func (t *Taker) logIgnored(s Sink, v inventory) {
 	for id, n := range v.foreign {
-		t.Log.Warn("archives of another cluster with the same name are left alone", "sink", s.Name(), "cluster_id", id, "archives", n)
+		t.Log.Warn("backups of another cluster with the same name are left alone", "sink", s.Name(), "cluster_id", id, "archives", n)
 	}
 	for _, err := range v.unverified[:min(len(v.unverified), maxNamed)] {
-		t.Log.Warn("an archive that cannot be verified is left alone", "sink", s.Name(), "error", err)
+		t.Log.Warn("a backup that cannot be verified is left alone", "sink", s.Name(), "error", err)
 	}
 	named := 0
 	for _, b := range v.own {
 		if b.misdated && named < maxNamed {
 			named++
-			t.Log.Warn("an archive with a wrong date is left alone, or this node's clock is behind", "sink", s.Name(), "archive", b.Archive, "node", b.NodeID)
+			t.Log.Warn("a backup with a wrong date is left alone, or this node's clock is behind", "sink", s.Name(), "archive", b.Archive, "node", b.NodeID)
 		}
 	}
 }
@@ -208,15 +208,15 @@ func (b *branch) copyTo(upload Upload) error {
 func readBack(ctx context.Context, s Sink, m Manifest) error {
 	r, err := s.Open(ctx, m.Archive)
 	if err != nil {
-		return fmt.Errorf("cannot read the archive back: %w", err)
+		return fmt.Errorf("cannot read the backup back: %w", err)
 	}
 	defer r.Close()
 	back := newCounter()
 	if _, err := io.Copy(back, r); err != nil {
-		return fmt.Errorf("cannot read the archive back: %w", err)
+		return fmt.Errorf("cannot read the backup back: %w", err)
 	}
 	if back.sum() != m.Encrypted {
-		return errors.New("the archive read back differs from the one written")
+		return errors.New("the backup read back differs from the one written")
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func testBackup(t *testing.T, s objectstore.Bucket, part int) {
 	}
 	first := r.Sinks[0].Archive
 	if !bytes.Equal(opened(t, s, first, k), source.archive) {
-		t.Error("the archive in the store differs")
+		t.Error("the backup in the store differs")
 	}
 	if r, err = tk.Run(t.Context(), false); err != nil || !r.Began.IsZero() {
 		t.Errorf("the next run does not find it: %+v, %v", r, err)
@@ -95,7 +95,7 @@ func testBackup(t *testing.T, s objectstore.Bucket, part int) {
 		t.Errorf("the store has %v, want %s and its manifest", names, second)
 	}
 	if _, err := s.Open(t.Context(), first); !errors.Is(err, ErrNotFound) {
-		t.Errorf("open a deleted archive: %v", err)
+		t.Errorf("open a deleted backup: %v", err)
 	}
 	if err := s.Remove(t.Context(), first); err != nil {
 		t.Errorf("delete it again: %v", err)

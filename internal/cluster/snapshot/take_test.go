@@ -348,7 +348,7 @@ func TestPruneRetained(t *testing.T) {
 		}
 	}
 	if objects, err := sink.List(t.Context()); err != nil || len(objects) != 4 {
-		t.Errorf("%v, %v, want two archives with their manifests", objects, err)
+		t.Errorf("%v, %v, want two backups with their manifests", objects, err)
 	}
 }
 

@@ -33,7 +33,7 @@ func TestNoBackupIsDeletedAfterATornRekey(t *testing.T) {
 		tk.Tear = func(context.Context) (raftdata.Tear, error) { return tt.tear, tt.unknown }
 		_, err := tk.Run(t.Context(), true)
 		if got := len(List(t.Context(), sink).Archives); got != tt.archives || (err != nil) != tt.tear.EndangersData() {
-			t.Errorf("%s: %d archives are left, want %d; the error is %v", name, got, tt.archives, err)
+			t.Errorf("%s: %d backups are left, want %d; the error is %v", name, got, tt.archives, err)
 		}
 	}
 }

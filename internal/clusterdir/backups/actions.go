@@ -103,7 +103,7 @@ func (s *restorer) upload(ctx context.Context, _ clusterdir.View, t target) erro
 
 // restart makes the server forget the threshold and the Raft certificate of the temporary cluster.
 func (s *restorer) restart(ctx context.Context, _ clusterdir.View, t target) error {
-	s.Say("Restarting the server of " + t.Name + " with the archive's data.")
+	s.Say("Restarting the server of " + t.Name + " with the backup's data.")
 	request := messages.StopParameters{RiskQuorum: true}
 	if t.Status.Image.FeatureLevel.Has(feature.SafeDefaults) {
 		request.Restored = s.manifest.ClusterID
@@ -143,7 +143,7 @@ func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) e
 	if refusal != nil {
 		s.SayStillSealed(t.Node, refusal)
 	}
-	unseal := fmt.Sprintf("%d more of the key holders must unseal %s, with the shares of the archive's time. "+
+	unseal := fmt.Sprintf("%d more of the key holders must unseal %s, with the shares of the backup's time. "+
 		"They will be told that this machine, the node %.8s, is new to them.", seal.Threshold-seal.Progress, t.Name, t.Status.NodeID)
 	proven := shares.Read(s.Run, v).Evidence(s.manifest.Keys).Proven
 	namesItsShares := s.manifest.Keys.Digest != ""
@@ -163,7 +163,7 @@ func (s *restorer) finish(ctx context.Context, _ clusterdir.View, t target) erro
 	}
 	if seal.ClusterID != s.manifest.ClusterID {
 		return hints.With(fmt.Errorf("the restored cluster has the id %q, want %s according to the manifest", seal.ClusterID, s.manifest.ClusterID),
-			"the manifest is wrong; to restore another archive, run "+s.resetCommand(t.Node))
+			"the manifest is wrong; to restore another backup, run "+s.resetCommand(t.Node))
 	}
 	s.Say(fmt.Sprintf("%s serves the restored cluster %s.", t.Name, seal.ClusterID))
 	return os.Remove(s.Dir.Path(ProgressFile))

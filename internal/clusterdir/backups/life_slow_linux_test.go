@@ -35,7 +35,7 @@ func TestClusterWithKeyHoldersIsBackedUpAndRestored(t *testing.T) {
 	s := newSite(t, "")
 	lost := s.bootstrap()
 	if r := s.backUp(lost); !strings.Contains(r.Sealed, "1 of the 2 shares") || r.Holders != "alice" || r.ClusterID != "" {
-		t.Errorf("the rehearsal is %+v", r)
+		t.Errorf("the restore test is %+v", r)
 	}
 	lost.server.Write(t, "sys/seal", nil, nil)
 	s.requireRefusal("there is still data")
@@ -86,7 +86,7 @@ func TestClusterInACloudIsBackedUpAndRestored(t *testing.T) {
 	s.run.Provider = inCloud{s, []string{"VAULT_TOKEN=" + service.Token, "VAULT_CACERT=" + s.run.Dir.Path("seal.pem")}}
 	lost := s.bootstrap()
 	if r := s.backUp(lost); r.Sealed != "" || r.ClusterID == "" || !r.Passive {
-		t.Errorf("the rehearsal is %+v", r)
+		t.Errorf("the restore test is %+v", r)
 	}
 	lost.server.Stop(os.Kill)
 
@@ -160,7 +160,7 @@ func (s *site) backUp(m *machine) snapshot.Rehearsal {
 	must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = id }))
 	must.NoError(t, os.RemoveAll(m.memory.Root))
 	if steps := s.plan(); len(steps) != 1 || !strings.HasPrefix(steps[0].Title, "Copy") {
-		t.Errorf("a node without memory still has the backup and the rehearsal in its sink, but the plan is %v", steps)
+		t.Errorf("a node without memory still has the backup and the restore test in its sink, but the plan is %v", steps)
 	}
 
 	m.server.Write(t, "kv/last", map[string]string{"is": "kept"}, nil)
@@ -181,7 +181,7 @@ func (s *site) refuseWrongArchives() {
 	archive := must.Get(snapshot.Newest(s.run.Options.Restore))
 	content := must.Get(os.ReadFile(archive))
 	must.NoError(s.t, os.Truncate(archive, int64(len(content)-1)))
-	s.requireRefusal("fetch the archive again")
+	s.requireRefusal("fetch the backup again")
 	must.NoError(s.t, os.WriteFile(archive, content, 0o600))
 }
 
@@ -204,12 +204,12 @@ func (s *site) refuseOutdatedCopy() {
 	s.write("keys/backup-access.age", []byte("access\n"))
 	s.write("keys/backup-secret.age", []byte("secret\n"))
 	s.useSink(fmt.Sprintf("sink \"s3\" {\nbucket = \"backup\"\nendpoint = %q\n}", store.URL))
-	s.requireRefusal("newer than all archives")
+	s.requireRefusal("newer than all backups")
 
 	recorded := must.Get(s.run.Dir.Record()).ClusterID
 	must.NoError(s.t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "namesake" }))
 	if offers, err := InStores(s.t.Context(), s.run); len(offers) > 0 || !strings.Contains(hints.Render(err), "other clusters") {
-		s.t.Errorf("another cluster of the same name is offered %d archives: %v", len(offers), err)
+		s.t.Errorf("another cluster of the same name is offered %d backups: %v", len(offers), err)
 	}
 	must.NoError(s.t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = recorded }))
 	s.run.Options.Restore = filepath.Join(s.run.Options.Restore, later.Archive)

@@ -73,7 +73,7 @@ func (s *restorer) title(v clusterdir.View) string {
 }
 
 func (s *restorer) chooseArchive(v clusterdir.View) error {
-	whereFrom := "name an archive with its manifest; " + s.Dir.Command("snapshot fetch", "--from-store") + " gets them from an object store"
+	whereFrom := "name a backup with its manifest; " + s.Dir.Command("snapshot fetch", "--from-store") + " gets them from an object store"
 	s.path = s.Options.Restore
 	info, err := os.Stat(s.path)
 	begun := slices.ContainsFunc(v.Nodes, s.progress.owns)
@@ -98,7 +98,7 @@ func (s *restorer) chooseArchive(v clusterdir.View) error {
 func readManifest(archive string) (snapshot.Manifest, error) {
 	content, err := text.ReadFile(archive + ".json")
 	if err != nil {
-		return snapshot.Manifest{}, fmt.Errorf("read the archive's manifest: %w", err)
+		return snapshot.Manifest{}, fmt.Errorf("read the backup's manifest: %w", err)
 	}
 	return snapshot.ParseManifest(content, filepath.Base(archive))
 }
@@ -111,7 +111,7 @@ func (s *restorer) checkCluster() error {
 	}
 	m := s.manifest
 	cluster := s.Provider.Cluster()
-	nameAnother := "name another archive; " + s.Dir.Command("snapshot list") + " shows their clusters"
+	nameAnother := "name another backup; " + s.Dir.Command("snapshot list") + " shows their clusters"
 	switch {
 	case m.ClusterID == "":
 		return hints.With(fmt.Errorf("the manifest of %s contains no cluster id", s.path), nameAnother)
@@ -122,7 +122,7 @@ func (s *restorer) checkCluster() error {
 			s.Dir.Path(clusterdir.RecordFile), record.ClusterID), nameAnother)
 	case cluster.NeedsHolders != (m.Content.Seal == "shamir"):
 		return hints.With(fmt.Errorf("%s requires the seal %s, and %s describes another", s.path, m.Content.Seal, s.Dir),
-			"give the nodes the seal block of the archive's time")
+			"give the nodes the seal block of the backup's time")
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
 		case n.Is(operator.ServerUninitialized):
 		case s.progress.owns(n) && s.progress.Archive != s.manifest.Archive:
 			return hints.With(fmt.Errorf("the restore of %s on %s has not finished", s.progress.Archive, n.Name),
-				"name that archive again; to give it up, run "+s.resetCommand(n))
+				"name that backup again; to give it up, run "+s.resetCommand(n))
 		case !s.progress.owns(n) && s.mayHaveData(ctx, n):
 			keepers = append(keepers, n)
 		}
@@ -188,7 +188,7 @@ func (s *restorer) checkArchive(ctx context.Context) error {
 		return err
 	}
 	if _, err := snapshot.CheckFile(s.path, identities); err != nil {
-		return hints.With(err, "fetch the archive again, or name an earlier one")
+		return hints.With(err, "fetch the backup again, or name an earlier one")
 	}
 	if !s.choseNewest {
 		return nil
@@ -202,7 +202,7 @@ func (s *restorer) checkNewest(ctx context.Context) error {
 	defer cancel()
 	offers, err := InStores(ctx, s.Run)
 	if err != nil && !errors.Is(err, stores.ErrNone) {
-		warn(s.Run, fmt.Errorf("an object store may have newer archives, but cannot be asked: %w", err))
+		warn(s.Run, fmt.Errorf("an object store may have newer backups, but cannot be asked: %w", err))
 	}
 	onDisks, _ := backupfetch.OnNodes(ctx, clusterdir.Clients(s.old.Select(KeepsBackups))) // A broken node must not prevent the restore.
 	newer := offers.With(onDisks).Select(func(o backupfetch.ArchiveRef) bool {
@@ -215,6 +215,6 @@ func (s *restorer) checkNewest(ctx context.Context) error {
 	if newer[0].InStore {
 		fetch = s.Dir.Command("snapshot fetch", "--from-store", "--newest")
 	}
-	return hints.With(fmt.Errorf("%s has %s, which is newer than all archives in %s", newer[0].Place, newer[0].Archive, s.Options.Restore),
-		"get it with "+fetch+"; to restore an older archive, name its file")
+	return hints.With(fmt.Errorf("%s has %s, which is newer than all backups in %s", newer[0].Place, newer[0].Archive, s.Options.Restore),
+		"get it with "+fetch+"; to restore an older backup, name its file")
 }

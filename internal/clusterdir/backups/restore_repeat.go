@@ -51,7 +51,7 @@ func AwaitsRestore(dir clusterdir.Directory, v clusterdir.View) bool {
 
 // RestoreTask says how to finish a restore. It has a command if the archive lies in [CopiesDir].
 func RestoreTask(dir clusterdir.Directory) clusterdir.Task {
-	task := clusterdir.Task{Text: "A restore has not finished. An admin must repeat " + dir.Command("up", "--restore", "ARCHIVE") + " with the same archive."}
+	task := clusterdir.Task{Text: "A restore has not finished. An admin must repeat " + dir.Command("up", "--restore", "BACKUP") + " with the same backup."}
 	record, _ := dir.Record() // The text is enough without it.
 	archive := dir.Path(CopiesDir + "/" + record.Restore.Archive)
 	if info, err := os.Stat(archive); err == nil && !info.IsDir() {
@@ -78,7 +78,7 @@ func (s *restorer) checkUnfinished(ctx context.Context, v clusterdir.View) error
 	}
 	problem := fmt.Errorf("the cluster %s serves, so up will not restore %s: it does not overwrite live data, and has changed nothing",
 		s.Provider.Cluster().Name, s.manifest.Archive)
-	return hints.With(problem, "to take the data back to the archive's time, see imagebuild help roll-back; "+
+	return hints.With(problem, "to take the data back to the backup's time, see imagebuild help roll-back; "+
 		"to keep the data and complete the cluster, run "+s.Dir.Command("up"))
 }
 

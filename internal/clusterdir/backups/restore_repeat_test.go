@@ -27,7 +27,7 @@ func TestRestoreOfAClusterThatServesFailsUnlessItIsUnfinished(t *testing.T) {
 	}{
 		"never restored":           {fails: true},
 		"a dead machine":           {missing: 1, fails: true},
-		"another archive":          {begun: "elsewhere", missing: 2, fails: true},
+		"another backup":           {begun: "elsewhere", missing: 2, fails: true},
 		"completed long ago":       {begun: "newest", age: 2 * repeatTime, fails: true},
 		"just completed":           {begun: "newest"},
 		"paused":                   {begun: "newest", age: 2 * repeatTime, missing: 2},

@@ -29,7 +29,7 @@ func InStores(ctx context.Context, r *clusterdir.Run) (backupfetch.Offers, error
 		return o.ClusterName == r.Provider.Cluster().Name && state.isOwn(o.ClusterID)
 	})
 	if err == nil && len(own) == 0 && len(offers) > 0 {
-		return nil, hints.With(fmt.Errorf("%s has only archives of other clusters", offers[0].Place),
+		return nil, hints.With(fmt.Errorf("%s has only backups of other clusters", offers[0].Place),
 			"to copy those, write the snapshot block into a file, and name that with imagebuild snapshot fetch --node-config")
 	}
 	return own, err

@@ -31,18 +31,18 @@ func TestReaderSeesWhatIsOverdue(t *testing.T) {
 		task   string
 		due    overdue
 	}{
-		"nothing":                {func(*status) {}, "", overdue{}},
-		"a backup":               {func(s *status) { s.Taken = ago(9 * time.Hour) }, "9 hours old", overdue{backup: true, copy: true}},
-		"the first copy":         {func(s *status) { s.Fetched = operator.BackupEvent{} }, "All backups lie only on the nodes", overdue{copy: true}},
-		"a later copy":           {func(s *status) { s.Fetched = ago(3 * day) }, "All backups since", overdue{copy: true}},
-		"no copy with a store":   {func(s *status) { *s = status{InStore: true, Taken: s.Taken, Rehearsed: s.Rehearsed} }, "", overdue{}},
-		"a rehearsal":            {func(s *status) { s.Rehearsed = ago(31 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
-		"a misdated rehearsal":   {func(s *status) { s.Rehearsed = ago(-400 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
-		"that of another":        {func(s *status) { s.Rehearsed.ClusterID = "other" }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
-		"one that stayed sealed": {func(s *status) { s.Rehearsed.Sealed = true }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
-		"a failed rehearsal":     {func(s *status) { s.Rehearsed.Failed = true }, "FAILED", overdue{backup: true, copy: true, rehearsal: true}},
-		"everything":             {func(s *status) { *s = status{} }, "No node knows", overdue{backup: true, copy: true, rehearsal: true}},
-		"a store was not listed": {func(s *status) { *s = status{InStore: true} }, "", overdue{}},
+		"nothing":                 {func(*status) {}, "", overdue{}},
+		"a backup":                {func(s *status) { s.Taken = ago(9 * time.Hour) }, "9 hours old", overdue{backup: true, copy: true}},
+		"the first copy":          {func(s *status) { s.Fetched = operator.BackupEvent{} }, "All backups lie only on the nodes", overdue{copy: true}},
+		"a later copy":            {func(s *status) { s.Fetched = ago(3 * day) }, "All backups since", overdue{copy: true}},
+		"no copy with a store":    {func(s *status) { *s = status{InStore: true, Taken: s.Taken, Rehearsed: s.Rehearsed} }, "", overdue{}},
+		"a restore test":          {func(s *status) { s.Rehearsed = ago(31 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"a misdated restore test": {func(s *status) { s.Rehearsed = ago(-400 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"that of another":         {func(s *status) { s.Rehearsed.ClusterID = "other" }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"one that stayed sealed":  {func(s *status) { s.Rehearsed.Sealed = true }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"a failed restore test":   {func(s *status) { s.Rehearsed.Failed = true }, "FAILED", overdue{backup: true, copy: true, rehearsal: true}},
+		"everything":              {func(s *status) { *s = status{} }, "No node knows", overdue{backup: true, copy: true, rehearsal: true}},
+		"a store was not listed":  {func(s *status) { *s = status{InStore: true} }, "", overdue{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Access: reader{}, Provider: withAutoSeal{}}

@@ -139,7 +139,7 @@ func (s *State) RestoreWarning(data raftdata.Keys) string {
 	if e.Current {
 		return ""
 	}
-	warning := "The archive requires other key shares than the cluster does now."
+	warning := "The backup requires other key shares than the cluster does now."
 	if data.Shamir {
 		warning += " AFTERWARDS ONLY THOSE SHARES UNSEAL A SERVER. All servers may seal themselves at once, so have their holders ready."
 	}

@@ -158,7 +158,7 @@ func lostCluster(t *testing.T, c *imagelab.Cluster, dir string) (archive string,
 	must.NoError(t, err)
 	must.NoError(t, errors.Join(client.Sys().RaftSnapshotWithContext(ctx, encrypted), encrypted.Close()))
 	if info, err := file.Stat(); err != nil || info.Size() < 200e6 {
-		t.Fatalf("the archive is too small: %v, %v", info, err)
+		t.Fatalf("the backup is too small: %v, %v", info, err)
 	}
 	return file.Name(), identity, server.Token
 }

@@ -174,7 +174,7 @@ func (a *archives) expireMeanwhile() {
 	offers := a.offers().Newest()
 	must.NoError(a.t, a.sink().Remove(a.t.Context(), a.newest.Archive))
 	_, err := offers.Fetch(a.t.Context(), a.into.Directory)
-	a.requireNothingNew(err, "found no archive")
+	a.requireNothingNew(err, "found no backup")
 	a.put(a.sink(), a.newest.Archive, a.content)
 }
 
@@ -205,7 +205,7 @@ func (a *archives) rehearse() {
 	}
 	for _, memory := range a.memories {
 		if got := memory.Status(&node.Snapshot{}).Rehearsed; !got.Failed {
-			a.t.Fatalf("a node remembers the rehearsal %+v", got)
+			a.t.Fatalf("a node remembers the restore test %+v", got)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 		archives[result.Sinks[0].Archive] = true
 	}
 	if len(archives) != 3 {
-		t.Errorf("three requests have made the archives %v", archives)
+		t.Errorf("three requests have made the backups %v", archives)
 	}
 
 	watching, stop := context.WithCancel(t.Context())
@@ -104,7 +104,7 @@ func TestSnapshotsAreFetchedAndRememberedThroughAReboot(t *testing.T) {
 
 	must.NoError(t, s.turn([]*nodeclient.Node{keeper}, operator.Reboot, nil))
 	if must.Get(backupfetch.OnNodes(t.Context(), s.admin))[0].Rehearsal == nil {
-		t.Error("no result lies beside the archive")
+		t.Error("no result lies beside the backup")
 	}
 	eventually.Succeeds(t, "the status shows the backups", time.Minute, func() error {
 		status, err := nodeclient.Status(t.Context(), keeper)

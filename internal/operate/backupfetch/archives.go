@@ -49,7 +49,7 @@ func OnNodes(ctx context.Context, nodes []*nodeclient.Node) (Offers, error) {
 	for _, o := range nodeclient.Each(ctx, nodes, onNode) {
 		all = append(all, o.Result...)
 		if o.Err != nil {
-			errs = append(errs, fmt.Errorf("list the archives of %s: %w", o.Node.Address, explain(o.Err)))
+			errs = append(errs, fmt.Errorf("list the backups of %s: %w", o.Node.Address, explain(o.Err)))
 		}
 	}
 	return all.sorted(), errors.Join(errs...)

@@ -44,7 +44,7 @@ func (all Offers) Fetch(ctx context.Context, directory string) ([]Copy, error) {
 	}
 	err := errors.Join(errs...)
 	if err == nil && len(copies) == 0 {
-		err = hints.With(errors.New("found no archive to fetch"), "if the cluster serves, run imagebuild snapshot take")
+		err = hints.With(errors.New("found no backup to fetch"), "if the cluster serves, run imagebuild snapshot take")
 	}
 	return copies, err
 }

@@ -52,11 +52,11 @@ func (n Node) limits() (limits, error) {
 // allow returns an error if a restore that has succeeded on this machine would not have fitted on a node.
 func (l limits) allow(r restore.Result) error {
 	if l.scratch > 0 && r.Unpacked > l.scratch {
-		return hints.With(fmt.Errorf("a node of this image cannot restore the archive: it unpacks to %s, and the server's temporary directory has %s",
+		return hints.With(fmt.Errorf("a node of this image cannot restore the backup: it unpacks to %s, and the server's temporary directory has %s",
 			restore.Size(r.Unpacked), restore.Size(l.scratch)), "bake the image again with this version of Strongroom")
 	}
 	if l.room > 0 && r.Room > l.room {
-		return hints.With(fmt.Errorf("a node cannot restore the archive: that needs up to %s, and its data partition has %s",
+		return hints.With(fmt.Errorf("a node cannot restore the backup: that needs up to %s, and its data partition has %s",
 			restore.Size(r.Room), restore.Size(l.room)), "give the nodes a larger disk")
 	}
 	return nil

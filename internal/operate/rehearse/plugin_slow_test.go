@@ -66,7 +66,7 @@ func TestRealOpenBaoRestoredWithItsSealPlugin(t *testing.T) {
 		o.SealPlugins = imageWith([]byte("for another computer"))
 		r, err := Run(t.Context(), o)
 		if !errors.Is(err, ErrNoPlugin) || !strings.Contains(err.Error(), "plugin does not start") || !r.At.IsZero() {
-			t.Errorf("%+v, %v; want the plugin as the cause, and no word about the archive", r, err)
+			t.Errorf("%+v, %v; want the plugin as the cause, and no word about the backup", r, err)
 		}
 	})
 	t.Run("it is missing", func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestRealOpenBaoRestoredWithItsSealPlugin(t *testing.T) {
 			return
 		}
 		if !errors.Is(err, ErrNoPlugin) || !strings.Contains(hints.Render(err), "needs a plugin for the seal awskms: read the image") || !r.At.IsZero() {
-			t.Errorf("%+v, %v; want the plugin as the cause, and no word about the archive", r, err)
+			t.Errorf("%+v, %v; want the plugin as the cause, and no word about the backup", r, err)
 		}
 	})
 }

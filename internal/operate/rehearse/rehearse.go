@@ -114,7 +114,7 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 		return snapshot.Rehearsal{}, err
 	}
 	if cause := r.localCause(ctx, err); cause != "" {
-		return snapshot.Rehearsal{}, hints.With(fmt.Errorf("the rehearsal has failed on this computer (%s), which says nothing about the backup: %w", cause, err),
+		return snapshot.Rehearsal{}, hints.With(fmt.Errorf("the restore test has failed on this computer (%s), which says nothing about the backup: %w", cause, err),
 			"make room, allow more time, or rehearse on another computer")
 	}
 	r.out.Schema, r.out.Archive, r.out.At = snapshot.RehearsalSchema, filepath.Base(r.Archive), r.Now().UTC().Truncate(time.Second)
@@ -129,7 +129,7 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 		r.out.Error = hints.Render(err)
 	}
 	if err != nil && !r.hasKeys {
-		r.out.Sealed = "the rehearsal has failed before the unsealing"
+		r.out.Sealed = "the restore test has failed before the unsealing"
 	}
 	return r.out, err
 }
@@ -270,7 +270,7 @@ func (r *run) upload(ctx context.Context) error {
 		message := hints.Line(err) // its hints are about a node
 		return hints.With(errors.New(message), r.server.log.last())
 	}
-	r.Print(fmt.Sprintf("a node needs up to %s free on its data partition to restore this archive", restore.Size(restored.Room)))
+	r.Print(fmt.Sprintf("a node needs up to %s free on its data partition to restore this backup", restore.Size(restored.Room)))
 	if err := r.limits.allow(restored); err != nil {
 		return err
 	}

@@ -173,7 +173,7 @@ func TestRealVault(t *testing.T) {
 		"no identity":        {func(o *Options) { o.Identities = nil }, "is encrypted"},
 		"no program":         {func(o *Options) { o.Program = missing }, "cannot run " + missing},
 		"a program":          {func(o *Options) { o.Program = "/bin/echo" }, "neither Vault nor OpenBao"},
-		"no archive":         {func(o *Options) { o.Archive = missing }, "no such file"},
+		"no backup":          {func(o *Options) { o.Archive = missing }, "no such file"},
 		"a configuration":    {func(o *Options) { o.Config = "nonsense {" }, "line 1: missing }"},
 		"no room for a file": {func(o *Options) { o.Directory = missing }, "no such file"},
 	} {
@@ -183,7 +183,7 @@ func TestRealVault(t *testing.T) {
 			c.change(&o)
 			r, err := Run(t.Context(), o)
 			if err == nil || !strings.Contains(hints.Render(err), c.want) || !r.At.IsZero() {
-				t.Errorf("%+v, %v; want %q and no word about the archive", r, err, c.want)
+				t.Errorf("%+v, %v; want %q and no word about the backup", r, err, c.want)
 			}
 			o.Directory = directory
 			leftNothing(t, o)
@@ -198,7 +198,7 @@ func TestRealVault(t *testing.T) {
 		}
 		leftNothing(t, o)
 	})
-	t.Run("a damaged archive", func(t *testing.T) {
+	t.Run("a damaged backup", func(t *testing.T) {
 		o := b.options(t, seal)
 		content, err := os.ReadFile(b.path)
 		if err != nil {

@@ -44,7 +44,7 @@ func (all Envelopes) Shares(cluster string, data raftdata.Keys) ([]messages.Shar
 		return shares, nil
 	}
 	reason := hints.Line(cmp.Or(unopened, unfit)) // Its hints are about unsealing a node.
-	return nil, hints.With(errors.New("none of your shares can be used for this archive: "+reason),
+	return nil, hints.With(errors.New("none of your shares can be used for this backup: "+reason),
 		"it requires the shares that were valid when it was taken, and the private keys of their holders")
 }
 

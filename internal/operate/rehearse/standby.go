@@ -31,7 +31,7 @@ func (r *run) restoreAsStandby(ctx context.Context) error {
 	switch {
 	case lacksShares && r.acceptsSealed():
 		r.out.Sealed = hints.Render(lacking)
-		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and the rehearsal is incomplete: " + r.out.Sealed)
+		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and the restore test is incomplete: " + r.out.Sealed)
 		return nil
 	case lacksShares:
 		return hints.With(fmt.Errorf("the temporary server stays sealed: %w", err), sharesHint)

@@ -38,7 +38,7 @@ func openArchive(path string, identities []age.Identity) (_ *archive, err error)
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, hints.With(fmt.Errorf("%s is not a regular file", path), "name one archive, and download it first: it is read more than once")
+		return nil, hints.With(fmt.Errorf("%s is not a regular file", path), "name one backup, and download it first: it is read more than once")
 	}
 	a := &archive{identities: identities, size: info.Size(), done: make(chan struct{})}
 	if a.file, err = os.Open(path); err != nil {
@@ -68,7 +68,7 @@ func (a *archive) readManifest(path string) error {
 		return err
 	}
 	if a.size != m.Encrypted.Size && a.size != m.Snapshot.Size {
-		return hints.With(fmt.Errorf("%s is %d bytes, want %d according to its manifest", path, a.size, m.Encrypted.Size), "download the archive again")
+		return hints.With(fmt.Errorf("%s is %d bytes, want %d according to its manifest", path, a.size, m.Encrypted.Size), "download the backup again")
 	}
 	a.manifest = &m
 	return nil

@@ -23,7 +23,7 @@ func (r *run) checkAudit(ctx context.Context) error {
 	declared, err := r.declaredAudit(ctx)
 	if err != nil && m != nil { // A token that may restore need not be a root token, and may be all that is at hand.
 		r.declaresAudit = true
-		r.printf("warning: cannot compare the audit devices of the target with those of the archive (%s), and OpenBao "+
+		r.printf("warning: cannot compare the audit devices of the target with those of the backup (%s), and OpenBao "+
 			"does not become active if they differ; a root token can read them", vault.Reason(err))
 		return nil
 	}
@@ -53,12 +53,12 @@ func CheckAudit(declared auditdevice.Table, m *snapshot.Manifest, warn func(stri
 		return nil
 	}
 	if m == nil || len(m.Audit) == 0 {
-		warn("warning: no manifest lists the archive's audit devices, and OpenBao does not become active if it " +
+		warn("warning: no manifest lists the backup's audit devices, and OpenBao does not become active if it " +
 			"declares one of them differently; " + auditRemedy)
 		return nil
 	}
 	if err := auditdevice.Check(declared, m.Audit); err != nil {
-		return fmt.Errorf("no node could become active with the audit devices that the archive's manifest lists: %w", err)
+		return fmt.Errorf("no node could become active with the audit devices that the backup's manifest lists: %w", err)
 	}
 	for _, path := range auditdevice.Lost(declared, m.Audit) {
 		warn("warning: the restored cluster loses the audit device " + path + ", which node.hcl does not declare")

@@ -76,7 +76,7 @@ func (r *run) verifiesFirst() bool {
 
 func (r *run) content(ctx context.Context) (snapshot.Content, error) {
 	if m := r.archive.manifest; m != nil {
-		r.printf("the archive was taken at %s from the cluster %s (id %s)", m.Taken.Format(time.RFC3339), m.ClusterName, m.ClusterID)
+		r.printf("the backup was taken at %s from the cluster %s (id %s)", m.Taken.Format(time.RFC3339), m.ClusterName, m.ClusterID)
 	}
 	if !r.verifiesFirst() {
 		return r.archive.manifest.Content, nil
@@ -90,15 +90,15 @@ func (r *run) content(ctx context.Context) (snapshot.Content, error) {
 
 // checkUnused refuses a cluster that has something to lose, unless the operator has named it.
 func (r *run) checkUnused(ctx context.Context) error {
-	overwrite := "to replace all its data with the archive, run imagebuild snapshot restore --replace-cluster " + r.before +
+	overwrite := "to replace all its data with the backup, run imagebuild snapshot restore --replace-cluster " + r.before +
 		" with a root token of that cluster"
-	const earlier = "if an earlier run was restoring this archive, it has succeeded, its token is void, " +
+	const earlier = "if an earlier run was restoring this backup, it has succeeded, its token is void, " +
 		"and the servers of a new cluster must restart (imagebuild help restore-by-hand); "
 	switch {
 	case r.Overwrite == r.before && r.Overwrite != "":
 		return nil
 	case r.before == r.archive.clusterID():
-		return r.wrongTarget(fmt.Errorf("the target already is the cluster %s, from which the archive was taken", r.before), earlier+overwrite)
+		return r.wrongTarget(fmt.Errorf("the target already is the cluster %s, from which the backup was taken", r.before), earlier+overwrite)
 	case r.Overwrite != "":
 		return r.wrongTarget(fmt.Errorf("--replace-cluster names the cluster %s, but the target is %s", r.Overwrite, r.before), "check VAULT_ADDR")
 	}
@@ -162,6 +162,6 @@ func (r *run) warnOfVersion() {
 	taken, err := version.NewVersion(r.archive.manifest.Version)
 	runs, runsErr := version.NewVersion(r.out.Version)
 	if err == nil && runsErr == nil && runs.Core().LessThan(taken.Core()) {
-		r.printf("warning: the archive was taken with version %s, and the target runs the older version %s", taken, runs)
+		r.printf("warning: the backup was taken with version %s, and the target runs the older version %s", taken, runs)
 	}
 }

@@ -52,7 +52,7 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 		settle /= 10 // the server is done with the request
 	}
 	if uploadErr == nil {
-		r.Print("the server has received the archive, and applies it")
+		r.Print("the server has received the backup, and applies it")
 	}
 	var last state
 	since, unsealing := time.Now(), false
@@ -94,9 +94,9 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 func (r *run) unconfirmed(err error) error {
 	check := "run the command again, which reports a restore that has succeeded"
 	if mayKeepID := r.marker != ""; mayKeepID {
-		check = "check the data, or a token that is newer than the archive: it is void once the restore has succeeded"
+		check = "check the data, or a token that is newer than the backup: it is void once the restore has succeeded"
 	}
-	return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", err),
+	return hints.With(fmt.Errorf("the server may have the whole backup, but the restore is not confirmed: %w", err),
 		r.withAuditRemedy("if it has, it goes on by itself; "+check))
 }
 

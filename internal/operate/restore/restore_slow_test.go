@@ -31,7 +31,7 @@ func TestRealVaultRefusesAnotherKeyBeforeTheUpload(t *testing.T) {
 	})
 	r.pace = usualPace
 	_, err := r.run(t.Context())
-	fails(t, err, "nothing was restored", "the target's seal (transit) cannot decrypt the archive")
+	fails(t, err, "nothing was restored", "the target's seal (transit) cannot decrypt the backup")
 	target.write("sys/mounts/kv", map[string]any{"type": "kv"})
 }
 
@@ -78,7 +78,7 @@ func TestRealVaultWithShamir(t *testing.T) {
 			t.Fatalf("%+v, %v", result, err)
 		}
 		_, err = target.restoring(t, archive).run(t.Context())
-		fails(t, err, "is sealed", "if an earlier run has restored the archive")
+		fails(t, err, "is sealed", "if an earlier run has restored the backup")
 	})
 	t.Run("the key holders are awaited", func(t *testing.T) {
 		target := w.start("", "").initialise()

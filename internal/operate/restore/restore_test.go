@@ -60,11 +60,11 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		change func(*run)
 		want   string
 	}{
-		{"a truncated archive", nil, func(r *run) { r.Archive = altered(t, archive, "", func(b []byte) []byte { return b[:len(b)-1] }) }, "download the archive again"},
+		{"a truncated backup", nil, func(r *run) { r.Archive = altered(t, archive, "", func(b []byte) []byte { return b[:len(b)-1] }) }, "download the backup again"},
 		{"damage in the middle", nil, func(r *run) { r.Archive = altered(t, archive, "", flip(2<<20)) }, "invalid snapshot"},
 		{"damage in the last byte", nil, func(r *run) { r.Archive = altered(t, archive, "", flip(1)) }, "invalid snapshot"},
 		// The server itself would accept this archive.
-		{"another archive than the manifest's", nil, func(r *run) {
+		{"another backup than the manifest's", nil, func(r *run) {
 			r.Archive = altered(t, archive, ".json", func(b []byte) []byte {
 				copy(b[strings.LastIndex(string(b), `"sha256":"`)+10:], "00000000")
 				return b

@@ -27,7 +27,7 @@ func (r *run) checkSealType(content snapshot.Content) error {
 	if content.Seal == r.seal || r.AnySeal {
 		return nil
 	}
-	return hints.With(fmt.Errorf("the archive needs the seal %s, but the target has %s", content.Seal, r.seal), "start a new node with the seal block of the archive's cluster")
+	return hints.With(fmt.Errorf("the backup needs the seal %s, but the target has %s", content.Seal, r.seal), "start a new node with the seal block of the backup's cluster")
 }
 
 // uploadPath lets the server check the key wherever it can. A new cluster with the seal shamir always has other keys than the archive.
@@ -64,27 +64,27 @@ func (r *run) approve(ctx context.Context, release func()) error {
 
 func (r *run) checkKey(ctx context.Context, checked snapshot.Checked) error {
 	if len(checked.SealedSums) == 0 {
-		r.Print("warning: the archive is complete, but has no sealed checksums by which the seal's key could be checked")
+		r.Print("warning: the backup is complete, but has no sealed checksums by which the seal's key could be checked")
 		return nil
 	}
 	err := r.tryKey(ctx, checked.SealedSums)
 	switch reason := vault.Reason(err); {
 	case strings.Contains(reason, "failed checking integrity"):
 		r.keyFits = true
-		r.printf("the archive is complete, and the target's seal (%s) has its key", r.seal)
+		r.printf("the backup is complete, and the target's seal (%s) has its key", r.seal)
 	case strings.Contains(reason, "could not verify hash file") && r.seal == shamir && r.archive.clusterID() == r.before:
-		r.Print("the archive is complete; it has other key shares than the cluster has now, so the servers will need the unseal keys of its time")
+		r.Print("the backup is complete; it has other key shares than the cluster has now, so the servers will need the unseal keys of its time")
 	case strings.Contains(reason, "could not verify hash file") && r.seal == shamir:
-		r.Print("the archive is complete; it has other unseal keys than the target, so the server will seal itself")
+		r.Print("the backup is complete; it has other unseal keys than the target, so the server will seal itself")
 	case strings.Contains(reason, "could not verify hash file"):
-		return hints.With(fmt.Errorf("the target's seal (%s) cannot decrypt the archive, which needs the key %q", r.seal, checked.Content.KeyID),
-			"start a new node with the seal block of the archive's cluster, and check that it may decrypt with that key")
+		return hints.With(fmt.Errorf("the target's seal (%s) cannot decrypt the backup, which needs the key %q", r.seal, checked.Content.KeyID),
+			"start a new node with the seal block of the backup's cluster, and check that it may decrypt with that key")
 	case vault.StatusCode(err) == http.StatusForbidden:
 		return r.wrongTarget(err, "put a root token of the target into VAULT_TOKEN")
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	default:
-		r.printf("warning: the archive is complete, but the seal's key could not be checked in advance: %v", hints.Render(err))
+		r.printf("warning: the backup is complete, but the seal's key could not be checked in advance: %v", hints.Render(err))
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (r *run) findStandbys(ctx context.Context) {
 	}
 	members, status, err := r.readMembers(ctx)
 	if err != nil {
-		r.printf("warning: cannot check that the standbys take the archive too: %v", hints.Render(err))
+		r.printf("warning: cannot check that the standbys take the backup too: %v", hints.Render(err))
 		return
 	}
 	for _, m := range members {
@@ -35,7 +35,7 @@ func (r *run) findStandbys(ctx context.Context) {
 		}
 		address, err := r.reach(ctx, m, status)
 		if err != nil {
-			r.printf("warning: cannot check that the standby %s takes the archive too: %v", m.ID, hints.Render(err))
+			r.printf("warning: cannot check that the standby %s takes the backup too: %v", m.ID, hints.Render(err))
 			continue
 		}
 		r.standbys = append(r.standbys, address)
@@ -81,7 +81,7 @@ func (r *run) confirmStandbys(ctx context.Context) error {
 	failures := make([]error, len(r.standbys))
 	var waiting sync.WaitGroup
 	for i, address := range r.standbys {
-		r.printf("waiting for the standby %s to take the archive", address)
+		r.printf("waiting for the standby %s to take the backup", address)
 		waiting.Go(func() {
 			if err := r.awaitStandby(ctx, address); err != nil {
 				failures[i] = fmt.Errorf("the standby %s %w", address, err)

@@ -81,7 +81,7 @@ func TestFindsTheStandbysThatCanBeChecked(t *testing.T) {
 			if c.warning == "" && (found != "https://node-2:8200" || said != "") {
 				t.Errorf("it has found %q, and said %q", found, said)
 			}
-			if c.warning != "" && (found != "" || !strings.Contains(said, "the standby two takes the archive too: "+c.warning)) {
+			if c.warning != "" && (found != "" || !strings.Contains(said, "the standby two takes the backup too: "+c.warning)) {
 				t.Errorf("it has found %q, and said %q; want a warning with %q", found, said, c.warning)
 			}
 		})

@@ -102,7 +102,7 @@ func (r *run) send(ctx context.Context, approved <-chan struct{}) (released bool
 	cancel(nil)
 	<-watched
 	if released = file.end(); err == nil && !released {
-		err = errors.New("the server has reported success before it had the whole archive")
+		err = errors.New("the server has reported success before it had the whole backup")
 	}
 	return released, err
 }

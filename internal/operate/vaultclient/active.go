@@ -174,7 +174,7 @@ func usable(s *Server, clusterID string) error {
 		return hints.With(fmt.Errorf("the server at %s is not initialised", s.Address), "run vault operator init, and put its root token into VAULT_TOKEN: see imagebuild help restore-by-hand")
 	case h.Sealed:
 		return hints.With(fmt.Errorf("the server at %s is sealed", s.Address),
-			"unseal it; if an earlier run has restored the archive, restart all machines of the cluster and use the unseal keys of the archive's cluster")
+			"unseal it; if an earlier run has restored the backup, restart all machines of the cluster and use the unseal keys of the backup's cluster")
 	case clusterID != "" && h.ClusterID != clusterID:
 		return fmt.Errorf("the server at %s belongs to the cluster %s, not to %s", s.Address, h.ClusterID, clusterID)
 	}

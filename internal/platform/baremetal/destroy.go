@@ -34,7 +34,7 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 // abandonStep erases a machine without asking its cluster.
 func (p *driver) abandonStep(d platform.Destruction) clusterdir.Step {
 	isIdle := p.checkStatus(d.Name, checkIdle)
-	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", d.Name)
+	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the backup.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name, Abandon: true}, alreadyReleased)
 	step.Check = inSequence(isIdle, step.Check)
 	step.Do = inSequence(d.Release, isIdle, step.Do)

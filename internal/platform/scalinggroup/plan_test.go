@@ -118,7 +118,7 @@ func TestPlanChoosesTheSteps(t *testing.T) {
 		{"replace after a failed start", []change{replace("a1"), silent, bootstraps}, "add: Destroy a1; add: Wait; remove: Turn"},
 		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*add --replace-machine b1 --replace-machine c1"},
 		{"restore", []change{loseLast, silent, restore, replace("a1", "b1")}, "add: Destroy a1; add: Destroy b1; add: Apply.*restore; add: Wait"},
-		{"all machines are gone", []change{loseLast, loseLast, loseLast, recorded}, "blocked: .*--restore ARCHIVE"},
+		{"all machines are gone", []change{loseLast, loseLast, loseLast, recorded}, "blocked: .*--restore BACKUP"},
 		{"all machines are new", []change{recorded, status(0, empty), status(1, empty), status(2, empty)}, "blocked: .*all machines of its group are new"},
 		{"one machine has data", []change{recorded, status(0, empty), status(1, empty), status(2, sealed)}, ""},
 		{"restore again", []change{loseLast, loseLast, restore, restoring, replace("gone")}, "add: Apply; add: Wait"},

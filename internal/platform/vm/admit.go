@@ -172,7 +172,7 @@ func (p *driver) explainSilence(ctx context.Context, m inventory.Machine, n clus
 	case state == platform.Off || state == platform.Absent:
 		return "", hints.With(fmt.Errorf("the machine of %s has stopped", m.Name), console)
 	case nodeclient.IsUnverified(n.Err):
-		return "a node without the ticket of its seed answers at its address, and gets no certificate", nil
+		return "a node without the bootstrap token of its seed answers at its address, and gets no certificate", nil
 	case restarts > 0:
 		return fmt.Sprintf("the machine has restarted by itself, so boot %d has probably failed; %s", restarts, console), nil
 	}

@@ -26,7 +26,7 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 func destructionTitle(d platform.Destruction) string {
 	switch {
 	case d.Reason == platform.Restore:
-		return fmt.Sprintf("GIVE UP THE DISK of %s, which may hold newer data than the archive.", d.Name)
+		return fmt.Sprintf("GIVE UP THE DISK of %s, which may hold newer data than the backup.", d.Name)
 	case d.Conflicts:
 		return fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", d.Name, d.Address)
 	case d.Surplus:

@@ -171,7 +171,7 @@ var evidenceCases = map[string]struct {
 		s.useTransit()
 		s.Nodes[1].Status.Seal = &sealhealth.State{Type: "transit", Key: "unseal", Failure: "not found"}
 	}, "seal", "seal", "cannot use its key unseal", ""},
-	"rehearsal that the seal has left sealed": {func(s *served) {
+	"restore test that the seal has left sealed": {func(s *served) {
 		s.useTransit()
 		s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true })
 	}, "seal", "seal", "no recent restore test", "Take Copy Test"},
@@ -179,8 +179,8 @@ var evidenceCases = map[string]struct {
 		s.useTransit()
 		s.Nodes = nil
 	}, "seal", "seal", "seal transit", ""},
-	"sealed rehearsal": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true }) }, "", "", "not decrypted", ""},
-	"failed rehearsal": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Failed = true }) },
+	"sealed restore test": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Sealed = true }) }, "", "", "not decrypted", ""},
+	"failed restore test": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups.Rehearsed.Failed = true }) },
 		"rehearsal", "rehearsal", "test FAILED", "Take Copy Test"},
 	"no image":      {func(s *served) { s.remove("backups/*.zst") }, "image", "image", "needs the image", ""},
 	"truncated key": {func(s *served) { s.write(clusterdir.SeedKey, directoryFiles()[clusterdir.SeedKey][:99]) }, "key_file", "key_file", "seed.key.age", ""},

@@ -180,7 +180,7 @@ var (
 	looks = regexp.MustCompile(`imagebuild (node (status|logs)|lab drill --finish)|autopilot state|^\s*vault login`)
 	// copied are the words in capitals, and where the operator finds their values.
 	copied = map[string]*regexp.Regexp{
-		"ARCHIVE":    regexp.MustCompile(`backup is (\S+),`),
+		"BACKUP":     regexp.MustCompile(`backup is (\S+),`),
 		"ROOT-TOKEN": regexp.MustCompile(`Initial Root Token: (\S+)`),
 	}
 )
