@@ -166,7 +166,7 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 45m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/platform/lab ./internal/image ./internal/cluster ./internal/e2e/autoscaling ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/supervisor ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/platform/lab ./internal/image ./internal/cluster ./internal/e2e/autoscaling ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/drill ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/harden ./internal/harden/answerfile ./internal/node/configure
 
 .PHONY: test

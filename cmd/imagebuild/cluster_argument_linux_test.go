@@ -29,7 +29,7 @@ func TestEveryCommandOnAClusterTakesItsDirectory(t *testing.T) {
 	exempt := []string{
 		"init", "adopt", "cloud", "controls", "diff", "help", "inspect", "lock", "metal", "netboot", "overlay", "prove", "report", "scan",
 		"verify", "version", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",
-		"node check", "node context", "node seed", "rack discover", "lab rack", "lab serve", "lab supervise", "lab up",
+		"node check", "node context", "node seed", "rack discover", "lab rack", "lab serve", "lab up",
 	}
 	commandtest.Walk(newRootCommand(), func(path string, c *cobra.Command) {
 		isExempt := slices.ContainsFunc(exempt, func(e string) bool { return strings.HasPrefix(path+" ", e+" ") })

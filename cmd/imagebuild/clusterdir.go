@@ -46,7 +46,7 @@ func nothingAfterDirectory(c *cobra.Command, args []string) error {
 
 // checkIdentityFlag keeps an unset variable in a script from selecting the default key.
 func checkIdentityFlag(c *cobra.Command) error {
-	if flag := c.Flag("identity"); flag.Changed && flag.Value.String() == "" {
+	if flag := c.Flag("identity"); flag != nil && flag.Changed && flag.Value.String() == "" {
 		return &usageError{c.CommandPath(), errors.New("--identity is empty")}
 	}
 	return nil

@@ -16,7 +16,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
 		"certificate", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",
 		"cloud", "cloud check", "cloud check aws", "cloud check azure", "cloud check google",
-		"lab", "lab env", "lab log", "lab rack", "lab serve", "lab status", "lab supervise", "lab up",
+		"lab", "lab env", "lab log", "lab rack", "lab serve", "lab status", "lab up",
 		"node", "node check", "node logs", "node probe", "node seed",
 		"node firmware", "node status", "node support", "node context", "node context add", "node context list", "node context remove",
 		"node context set", "node context trust", "node context use",

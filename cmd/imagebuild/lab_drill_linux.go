@@ -3,14 +3,15 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab/drill"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 func newLabDrillCommand() *cobra.Command {
@@ -23,9 +24,7 @@ func newLabDrillCommand() *cobra.Command {
 		Long: `drill breaks the lab's cluster as the emergency NAME would, says what has happened, and names the procedure in
 the manual. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
 
-In a directory, you use your own keys. With "lab up", you get what an operator holds: certificates, a key share, and a
-context. Only that lab stages changed-addresses, new-ca and full-disk. Where the procedure needs your cloud or your CA,
---do has the lab carry that step out.
+You use your own keys. Where the procedure needs your platform, --do has the lab carry that step out.
 
 An application writes to the cluster throughout. --finish ends the drill if all nodes are healthy voters, the logins
 work, and every acknowledged write is there. Otherwise it says what is missing, and exits with status 1.`,
@@ -40,26 +39,21 @@ work, and every acknowledged write is there. Otherwise it says what is missing, 
 			return completeArgument(completeDrills)(c, args, typed)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			verb, name, do := supervisor.CheckDrill, step, c.Flags().Changed("do")
-			action := "Check the cluster, and end the drill, on"
 			switch {
-			case len(args) == 0 && !do && !check:
-				return listDrills(c, *format)
-			case do:
-				verb = supervisor.DrillStep
-				action = "Carry out the step " + step + " in the cluster of"
-			case !check:
-				verb, name = supervisor.StageDrill, args[0]
-				action = "Stage the emergency " + name + " in the cluster of"
+			case c.Flags().Changed("do"):
+				return inDrill(c, "Carry out the step "+step+" in the cluster of", func(s *drill.Session) (string, error) {
+					return "", s.Do(c.Context(), step)
+				})
+			case check:
+				return inDrill(c, "Check the cluster, and end the drill, on", func(s *drill.Session) (string, error) {
+					return s.Check(c.Context())
+				})
+			case len(args) > 0:
+				return inDrill(c, "Stage the emergency "+args[0]+" in the cluster of", func(s *drill.Session) (string, error) {
+					return s.Stage(c.Context(), args[0])
+				})
 			}
-			l, err := labOf(c)
-			if err != nil {
-				return err
-			}
-			if err := confirmInLab(c, l, action, ""); err != nil {
-				return err
-			}
-			return doInLab(c, l, verb, name)
+			return listDrills(c, *format)
 		},
 	}
 	c.Flags().StringVar(&step, "do", "", "have the lab carry out a `STEP` that you would do on your platform")
@@ -82,6 +76,29 @@ work, and every acknowledged write is there. Otherwise it says what is missing, 
 	return commandline.Changes(onLab(c, "[NAME]"), commandline.Change{
 		What: "the lab: breaks its cluster, or carries out a step of the repair",
 	})
+}
+
+// inDrill has an action confirmed, carries it out, and prints its text.
+func inDrill(c *cobra.Command, action string, do func(*drill.Session) (string, error)) error {
+	l, err := labOf(c)
+	if err != nil {
+		return err
+	}
+	if err := confirmInLab(c, l, action, ""); err != nil {
+		return err
+	}
+	r, err := clusterOf(c).openPlatform()
+	if err != nil {
+		return err
+	}
+	session := l.Drills(r, func(node string) error { return replaceInLab(c, l, node) })
+	defer session.Close()
+	text, err := do(session)
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(c.OutOrStdout(), page.PrintableLines(text))
+	return err
 }
 
 func completeDrills(*cobra.Command, []string) []string {

@@ -1,76 +1,139 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/lab"
 	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // labFault is a command that does one thing to a node.
 type labFault struct {
-	verb        supervisor.Verb
-	action      string // begins the sentence of the plan
+	name        string
+	takesAll    bool   // Without a node, it acts on all nodes.
+	action      string // begins the sentence of the plan; empty: do asks by itself
 	does        string // completes "Changes the lab:"
 	short, long string
+	do          func(c *cobra.Command, l lab.Lab, node string) error
 }
-
-var (
-	labKill = labFault{supervisor.Kill, "Cut the power of", "cuts the power of a node", "Cut the power of a node, or of all nodes of a directory",
-		`A node keeps its disk. "lab start" boots it again, and "imagebuild up DIR" brings all nodes back.`}
-	labStart = labFault{supervisor.Start, "Boot", "boots a node", "Boot a node again from its disk",
-		"It waits for the node's verdict. In a directory, the key holders then unseal the node."}
-	labPowerOff = labFault{supervisor.PowerOff, "Shut down", "shuts down a node", "Press the power button of a node, and wait for its shutdown",
-		"An active node steps down first."}
-	labCut = labFault{supervisor.Cut, "Disconnect", "disconnects a node", "Disconnect a node from the network",
-		`The link stays up, and packets are dropped. "lab heal" or the next boot reconnects the node.`}
-	labHeal    = labFault{supervisor.Heal, "Reconnect", "reconnects a node", "Reconnect a node to the network, or all nodes", ""}
-	labReplace = labFault{supervisor.Replace, "Destroy and replace", "destroys and replaces a node", "Replace a node with a new one",
-		`The new node has an empty disk and another node ID. For a directory, this is "imagebuild up --replace-machine", which
-refuses if the cluster cannot lose the node.`}
-)
 
 func newLabFaultCommands() []*cobra.Command {
-	return []*cobra.Command{
-		onLab(labKill.command("kill NODE"), "[NODE]"),
-		onLab(labStart.command("start NODE"), "NODE"),
-		onLab(labPowerOff.command("poweroff NODE"), "NODE"),
-		onLab(labCut.command("cut NODE"), "NODE"),
-		onLab(labHeal.command("heal [NODE]"), "[NODE]"),
-		onLab(labReplace.command("replace NODE"), "NODE"),
+	faults := []labFault{{
+		name: "kill", takesAll: true, action: "Cut the power of", does: "cuts the power of a node", do: killInLab,
+		short: "Cut the power of a node, or of all nodes",
+		long:  `A node keeps its disk. "lab start" boots it again, and "imagebuild up DIR" brings all nodes back.`,
+	}, {
+		name: "start", action: "Boot", does: "boots a node", do: startInLab,
+		short: "Boot a node again from its disk",
+		long:  "It waits for the node's verdict. The key holders then unseal the node.",
+	}, {
+		name: "poweroff", action: "Shut down", does: "shuts down a node", do: injectInLab(supervisor.PowerOff),
+		short: "Press the power button of a node, and wait for its shutdown",
+		long:  "An active node steps down first.",
+	}, {
+		name: "cut", action: "Disconnect", does: "disconnects a node", do: injectInLab(supervisor.Cut),
+		short: "Disconnect a node from the network",
+		long:  `The link stays up, and packets are dropped. "lab heal" or the next boot reconnects the node.`,
+	}, {
+		name: "heal", takesAll: true, action: "Reconnect", does: "reconnects a node", do: injectInLab(supervisor.Heal),
+		short: "Reconnect a node to the network, or all nodes",
+	}, {
+		name: "replace", does: "destroys and replaces a node", do: replaceInLab,
+		short: "Replace a node with a new one",
+		long: `The new node has an empty disk and another node ID. This is "imagebuild up --replace-machine", which refuses if the
+cluster cannot lose the node.`,
+	}}
+	var commands []*cobra.Command
+	for _, f := range faults {
+		commands = append(commands, f.command())
 	}
+	return commands
 }
 
-func (f labFault) command(use string) *cobra.Command {
+func (f labFault) command() *cobra.Command {
+	argument := "NODE"
+	if f.takesAll {
+		argument = "[NODE]"
+	}
 	c := &cobra.Command{
-		Use:     use,
+		Use:     f.name + " " + argument,
 		Short:   f.short,
 		Long:    strings.TrimSpace(f.short + ".\n" + f.long),
-		Example: fmt.Sprintf("  imagebuild lab %s try try-1", f.verb),
+		Example: fmt.Sprintf("  imagebuild lab %s try try-1", f.name),
 		Args:    f.checkArguments,
 		RunE:    inLab(f.run),
 	}
-	return commandline.Changes(c, commandline.Change{What: "the lab: " + f.does})
+	return onLab(commandline.Changes(c, commandline.Change{What: "the lab: " + f.does}), argument)
 }
 
 func (f labFault) checkArguments(c *cobra.Command, args []string) error {
-	killsDirectory := f.verb == supervisor.Kill && clusterOf(c).dir != ""
-	takesAll := f.verb == supervisor.Heal || killsDirectory
-	if takesAll && len(args) == 0 {
+	if f.takesAll && len(args) == 0 {
 		return nil
 	}
 	return oneNode(c, args)
 }
 
-func (f labFault) run(c *cobra.Command, l labTarget, node string) error {
-	upAsks := f.verb == supervisor.Replace && clusterOf(c).dir != ""
-	if !upAsks {
+func (f labFault) run(c *cobra.Command, l lab.Lab, node string) error {
+	if f.action != "" {
 		if err := confirmInLab(c, l, f.action, node); err != nil {
 			return err
 		}
 	}
-	return doInLab(c, l, f.verb, node)
+	return f.do(c, l, node)
+}
+
+// confirmInLab has an action confirmed, whose sentence ends with the node's name, or else with the names of all nodes.
+func confirmInLab(c *cobra.Command, l lab.Lab, action, node string) error {
+	all, err := l.Names()
+	if err == nil && node != "" {
+		_, err = l.Find(node)
+	}
+	if err != nil {
+		return err
+	}
+	plan := commandline.Plan{Record: c.ErrOrStderr()}
+	plan.Step("%s %s.", action, cmp.Or(node, strings.Join(all, ", "), "no machine"))
+	return commandline.ConfirmPlan(c, plan)
+}
+
+func killInLab(c *cobra.Command, l lab.Lab, node string) error {
+	if err := l.Kill(c.Context(), node); err != nil {
+		return err
+	}
+	sayTo(c.OutOrStdout())("The power is off. To switch it on again, run: " + clusterOf(c).dir.Command("up"))
+	return nil
+}
+
+func injectInLab(verb supervisor.Verb) func(*cobra.Command, lab.Lab, string) error {
+	return func(c *cobra.Command, l lab.Lab, node string) error { return l.Inject(c.Context(), verb, node) }
+}
+
+func startInLab(c *cobra.Command, l lab.Lab, node string) error {
+	r, err := clusterOf(c).openPlatform()
+	if err != nil {
+		return err
+	}
+	n, err := l.Start(c.Context(), r, node)
+	if err != nil {
+		return err
+	}
+	say := sayTo(c.OutOrStdout())
+	if n.AwaitsHolders() {
+		say(fmt.Sprintf("%s runs, and is sealed. To unseal it, run: %s", node, r.Dir.Command("unseal")))
+		return nil
+	}
+	say(fmt.Sprintf("%s runs, and its server is %s.", node, n.Status.Server.StateInWords()))
+	return nil
+}
+
+func replaceInLab(c *cobra.Command, _ lab.Lab, node string) error {
+	up := upFlags{options: clusterdir.Options{Replace: []string{node}, Timeout: 30 * time.Minute}}
+	return up.run(c, c.OutOrStdout())
 }

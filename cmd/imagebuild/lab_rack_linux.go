@@ -104,7 +104,7 @@ func findLabRackFiles(s *imagelab.RackShell) (err error) {
 	if _, err := os.Stat(s.Site.SeedKey); err != nil {
 		return fmt.Errorf("%w: %w", errNoSeedKey, err)
 	}
-	if s.Site.VaultBinary, err = transitProgram(s.Site.VaultBinary); err != nil {
+	if s.Site.VaultBinary, err = exec.LookPath(cmp.Or(s.Site.VaultBinary, os.Getenv("VAULT_BINARY"), "vault")); err != nil {
 		return fmt.Errorf("the cluster's seal requires a Vault program: %w: set --vault-binary", err)
 	}
 	if len(s.Command) == 0 {
@@ -115,7 +115,7 @@ func findLabRackFiles(s *imagelab.RackShell) (err error) {
 	} else {
 		s.Command[0], err = exec.LookPath(s.Command[0])
 	}
-	for _, path := range []*string{&s.Command[0], &s.Site.Image, &s.Site.SeedKey} {
+	for _, path := range []*string{&s.Command[0], &s.Site.Image, &s.Site.SeedKey, &s.Site.VaultBinary} {
 		if err == nil {
 			*path, err = filepath.Abs(*path)
 		}

@@ -7,10 +7,9 @@ import (
 	"testing"
 )
 
-// The program that `lab up` starts again is the test program.
+// Tests start the test program again under the name imagebuild.
 func TestMain(m *testing.M) {
-	supervises := len(os.Args) == 3 && os.Args[1] == "lab" && os.Args[2] == "supervise"
-	if supervises || os.Args[0] == "imagebuild" {
+	if os.Args[0] == "imagebuild" {
 		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Exit(m.Run())

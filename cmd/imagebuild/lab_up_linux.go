@@ -1,13 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -15,120 +10,91 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/platform/lab"
 )
 
-// mostNodes is what fits onto the lab's network.
-const mostNodes = 15
+type labUpFlags struct {
+	image  string
+	nodes  int
+	format *string
+	up     upFlags
+}
 
 func newLabUpCommand() *cobra.Command {
-	o := imagelab.ClusterOptions{Operator: true}
-	var format *string
+	var f labUpFlags
 	c := &cobra.Command{
 		Use:   "up [IMAGE]",
-		Short: "Start a cluster, and wait until its nodes have joined",
-		Long: `up boots the nodes, initialises the first node that passes its checks, and waits until the others have joined it.
-IMAGE is the output directory of a bake, out/image by default.
+		Short: "Start a cluster of virtual machines from an image that is already baked",
+		Long: `up writes a cluster's directory for IMAGE, as "imagebuild init" does, and runs "imagebuild up" on it without asking.
+IMAGE is the output directory of a bake, out/image by default. You are the only admin and key holder.
 
-With --seal shamir, the lab keeps the only unseal key and unseals every node. With --seal transit, it starts another
-Vault on this host to act as the seal. That Vault keeps its data in memory and ends with the lab.
-
-If you interrupt the command, it removes the lab. If a node does not pass or does not join, the lab keeps running so
-that you can examine it with "imagebuild lab status" and "imagebuild lab log NODE".`,
-		Example: `  imagebuild lab up out/image --nodes 3
-  imagebuild lab up --seal transit --vault-binary /usr/bin/vault`,
-		Args: optionalImage(&o.Image),
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := checkLab(c, &o); err != nil {
-				return err
-			}
-			dir, err := labStateDir(c)
-			if err != nil {
-				return err
-			}
-			program, err := os.Executable()
-			if err != nil {
-				return fmt.Errorf("find this program: %w", err)
-			}
-			status, err := supervisor.Up(c.Context(), []string{program, "lab", "supervise"}, dir, o, c.ErrOrStderr())
-			switch {
-			case errors.Is(err, context.Canceled):
-				return errors.New("interrupted; the lab was removed")
-			case status == nil:
-				return err
-			}
-			if failing := status.Failing(); err == nil && len(failing) > 0 {
-				err = hints.With(fmt.Errorf("the verdict of %s is not pass", strings.Join(failing, ", ")), "see its report, or `imagebuild lab log "+failing[0]+"`")
-			}
-			return errors.Join(writeLabStatus(c, status, *format), err)
-		},
+Run it again to continue after an interruption, or to switch the machines on. If a node does not start, the lab keeps
+running, so that you can examine it with "imagebuild lab status" and "imagebuild lab log NODE".`,
+		Example: `  imagebuild lab up out/image --nodes 3`,
+		Args:    optionalImage(&f.image),
+		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
-	c.Flags().StringVar(&o.Image, "image", "out/image", "output `DIR` of the bake; the same as the argument IMAGE")
-	format = formatFlag(c, textOrJSON)
-	c.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
-	c.Flags().StringVar(&o.Seal, "seal", imagelab.SealShamir, "seal of the cluster: shamir or transit")
-	c.Flags().StringVar(&o.VaultBinary, "vault-binary", "", "Vault program for --seal transit (default $VAULT_BINARY, or vault in PATH)")
-	c.Flags().IntVar(&o.MemoryMiB, "memory", 1536, "memory of each node in MiB")
-	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; without KVM, a node may get fewer")
-	c.Flags().IntVar(&o.Boots, "boots", 0, "number of nodes that boot at once (default all with KVM, one per processor without)")
-	commandline.Timeout(c, &o.Timeout, 15*time.Minute, "wait this `TIME` for each node to pass its checks, and then to join")
+	c.Flags().StringVar(&f.image, "image", "out/image", "output `DIR` of the bake; the same as the argument IMAGE")
+	f.format = formatFlag(c, textOrJSON)
+	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
+	commandline.Timeout(c, &f.up.options.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
+	checkFlags(c, func(c *cobra.Command, _ []string) error {
+		if f.nodes < 1 || f.nodes > scaffold.MaxNodes {
+			return fmt.Errorf("--nodes %d: want 1 to %d", f.nodes, scaffold.MaxNodes)
+		}
+		return f.up.check(c)
+	})
 	return c
 }
 
-// checkLab checks the flags before anything is started.
-func checkLab(c *cobra.Command, o *imagelab.ClusterOptions) error {
-	usage := func(format string, args ...any) error {
-		return &usageError{c.CommandPath(), fmt.Errorf(format, args...)}
-	}
-	if o.Nodes < 1 || o.Nodes > mostNodes {
-		return usage("--nodes %d: want 1 to %d", o.Nodes, mostNodes)
-	}
-	if o.MemoryMiB < 512 || o.CPUs < 1 || o.Boots < 0 || o.Timeout <= 0 {
-		return usage("want --memory of at least 512, --cpus of at least 1, and neither --boots nor --timeout negative")
-	}
-	switch o.Seal {
-	case imagelab.SealShamir:
-		if o.VaultBinary != "" {
-			return usage("--vault-binary requires --seal transit")
-		}
-	case imagelab.SealTransit:
-		path, err := transitProgram(o.VaultBinary)
-		if err != nil {
-			return usage("--seal transit requires a Vault program: %w: set --vault-binary", err)
-		}
-		o.VaultBinary = path
-	default:
-		return usage("--seal %q: want shamir or transit", o.Seal)
-	}
-	// The supervisor has another working directory.
-	image, err := filepath.Abs(o.Image)
+func (f *labUpFlags) run(c *cobra.Command) error {
+	dir, err := directoryOfLabUp(c)
 	if err != nil {
 		return err
 	}
-	o.Image = image
-	return nil
-}
-
-// transitProgram returns the absolute path of the Vault that acts as the lab's seal.
-func transitProgram(flag string) (string, error) {
-	path, err := exec.LookPath(cmp.Or(flag, os.Getenv("VAULT_BINARY"), "vault"))
+	cluster := &connection{command: c, dir: dir}
+	defer cluster.close()
+	c.SetContext(context.WithValue(c.Context(), connectionKey{}, cluster))
+	if err := f.writeDirectory(c); err != nil {
+		return err
+	}
+	if err := f.up.run(c, c.ErrOrStderr()); err != nil {
+		return err
+	}
+	l, err := lab.Open(dir)
 	if err != nil {
-		return "", err
+		return err
 	}
-	return filepath.Abs(path)
+	return writeLabStatus(c, l, *f.format)
 }
 
-// newLabSupervisorCommand is what `lab up` leaves in the background.
-func newLabSupervisorCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:    "supervise",
-		Hidden: true,
-		Args:   noArguments,
-		RunE: func(*cobra.Command, []string) error {
-			return supervisor.Serve(func(ctx context.Context, o imagelab.ClusterOptions) (supervisor.Lab, error) {
-				return imagelab.NewCluster(ctx, o)
-			})
-		},
+// writeDirectory keeps the directory of an earlier run if it fits the flags.
+func (f *labUpFlags) writeDirectory(c *cobra.Command) error {
+	dir := clusterOf(c).dir
+	image, err := lab.OpenImage(f.image)
+	if err != nil {
+		return err
 	}
+	if !bake.IsGiven(dir) {
+		say := sayTo(c.ErrOrStderr())
+		advice, err := image.Init(c.Context(), dir, f.nodes, holder.NewIdentity("", terminalUI(c.Context(), say)))
+		if err != nil {
+			return err
+		}
+		say(strings.Join(append([]string{fmt.Sprintf("Wrote %s.", dir)}, advice...), "\n"))
+	}
+	if err := image.Link(dir); err != nil {
+		return err
+	}
+	provider, err := image.Open(dir)
+	if err != nil {
+		return err
+	}
+	if size := provider.Cluster().Size; c.Flags().Changed("nodes") && size != f.nodes {
+		return hints.With(fmt.Errorf("the lab in %s was started with --nodes %d", dir, size), "first run "+dir.Command("lab remove"))
+	}
+	return nil
 }

@@ -50,7 +50,7 @@ Exit codes:
   imagebuild up prod --update
   imagebuild up prod --dry-run`,
 		Args: nothingAfterDirectory,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c, c.OutOrStdout()) },
 	}
 	checkFlags(c, func(c *cobra.Command, _ []string) error {
 		return f.check(c)
@@ -86,7 +86,8 @@ func (f *upFlags) check(c *cobra.Command) (err error) {
 	return err
 }
 
-func (f *upFlags) run(c *cobra.Command) error {
+// run writes the outcome to out.
+func (f *upFlags) run(c *cobra.Command, out io.Writer) error {
 	began := time.Now()
 	r, err := clusterOf(c).openPlatform()
 	if err != nil {
@@ -104,7 +105,7 @@ func (f *upFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return verdictOfDryRun(r, err)
 	}
-	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(withNames(c, describeOutcome(c.Context(), r, outcome, time.Since(began))))); err != nil {
+	if _, err := io.WriteString(out, page.PrintableLines(withNames(c, describeOutcome(c.Context(), r, outcome, time.Since(began))))); err != nil {
 		return err
 	}
 	if outcome.Waits {

@@ -117,4 +117,6 @@ type ImageDraft struct {
 	Parameters                                       map[string]string
 	// Source and Build are further HCL for the blocks of these names.
 	Source, Build string
+	// Given is the manifest of an image that is already baked. The directory then has no template.
+	Given []byte
 }

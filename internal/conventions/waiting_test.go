@@ -22,7 +22,6 @@ var ownWaiting = map[string]string{
 	"internal/operate/holder.Wait":            "each pause depends on how long the nodes took to answer",
 	"internal/platform/lab/drill.start":       "each pause depends on how long the write took",
 	"internal/agent/operator/listener.accept": "it pauses only after a failure",
-	"internal/platform/lab/drill.fillDisks":   "it pauses only after a failure",
 	"internal/agent/operator/listener.wait":   "a rate limit, which a client must not cut short",
 	"internal/agent/syslogdevice.Run":         "each pause depends on the size of the last batch",
 	"internal/agent/syslogdevice.deliver":     "a last attempt follows the end of the context",

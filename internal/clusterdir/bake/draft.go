@@ -102,6 +102,9 @@ func programDigest(architecture, path string) (string, error) {
 
 // Draft returns the files of [clusterdir.TemplateDir], by their names in the directory.
 func Draft(s clusterdir.Settings, d clusterdir.ImageDraft) (files map[string][]byte, err error) {
+	if d.Given != nil {
+		return map[string][]byte{GivenFile: d.Given}, nil
+	}
 	d.Source = strings.TrimSpace(d.Source)
 	d.Build = strings.TrimSpace(d.Build)
 	d.Parameters = protectingParameters(d)

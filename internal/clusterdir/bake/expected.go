@@ -18,6 +18,9 @@ import (
 
 // Expected describes the image of a directory for the checks of node.hcl, also before it has been baked.
 func Expected(dir clusterdir.Directory) (validate.Image, error) {
+	if IsGiven(dir) {
+		return expectedOfGiven(dir)
+	}
 	s, err := readState(dir)
 	if err != nil {
 		return validate.Image{}, err

@@ -102,6 +102,9 @@ func (s *state) checkNotBehind() error {
 // Described returns the image that a directory describes. It has no root hash if the directory has changed since the last
 // bake. Described needs no tool, key or network.
 func Described(dir clusterdir.Directory, v clusterdir.View) (clusterdir.Image, error) {
+	if IsGiven(dir) {
+		return Given(dir), nil
+	}
 	s, err := readState(dir, v)
 	if err != nil {
 		return clusterdir.Image{}, err

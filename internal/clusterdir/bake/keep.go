@@ -15,6 +15,9 @@ import (
 // KeptImage returns the evidence that the cluster's image exists away from the nodes. It asks no node, and writes nothing.
 // The evidence has no version if the directory has changed since the last bake.
 func KeptImage(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (images.Evidence, error) {
+	if IsGiven(r.Dir) {
+		return images.Evidence{}, nil
+	}
 	s, err := readState(r.Dir, v)
 	if err != nil || s.image.RootHash == "" {
 		return images.Evidence{}, err
@@ -59,6 +62,9 @@ func (b *baker) adviseOnBake(task *clusterdir.Task) {
 // PlanKeeping returns the step with which an admin puts the cluster's image beside the backups, if that is due after the
 // work. A failure of the step is only a warning, and [KeptImage] goes on reporting the lack.
 func PlanKeeping(ctx context.Context, r *clusterdir.Run, v clusterdir.View, work Work) ([]clusterdir.Step, error) {
+	if IsGiven(r.Dir) {
+		return nil, nil
+	}
 	s, err := readState(r.Dir, v)
 	if err != nil {
 		return nil, err

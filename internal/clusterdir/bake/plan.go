@@ -49,6 +49,9 @@ type baker struct {
 // Plan compares the directory with the record and the nodes. It changes nothing. Unless an update is wished, it needs no
 // tool, and works without a key or a network. isRevert means that the user has gone back to earlier files on purpose.
 func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, isRevert bool) (Work, error) {
+	if IsGiven(r.Dir) {
+		return workForGiven(r.Dir), nil
+	}
 	s, err := readState(r.Dir, v)
 	if err != nil {
 		return Work{}, err

@@ -24,6 +24,9 @@ func Server(ctx context.Context, r *clusterdir.Run) (path string, err error) {
 	if runtime.GOOS != "linux" {
 		return "", hints.NeedsLinux("running the image's server")
 	}
+	if IsGiven(r.Dir) {
+		return givenServer(ctx, r.Dir)
+	}
 	c, err := readRecipe(r.Dir)
 	if err != nil {
 		return "", err

@@ -3,6 +3,7 @@
 package machines
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -29,6 +30,8 @@ type Layout struct {
 	Top    string // HCL for the top level, which must set disk
 	Shared string // further HCL for all node.hcl files
 	Server string // HCL for their server block
+	// MachinePrefix begins the names of the machines. The default is the name of the cluster.
+	MachinePrefix string
 	// Hardware has one entry for each node.
 	Hardware []Hardware
 	Image    clusterdir.ImageDraft
@@ -134,7 +137,7 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 	}
 	for i, address := range all {
 		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], Address: address, Gateway: via[i],
-			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1)})
+			Name: fmt.Sprintf("%s-%d", cmp.Or(layout.MachinePrefix, s.Cluster), i+1)})
 	}
 	if s.Adopted != nil {
 		d.Merged, err = d.adoptedShared()

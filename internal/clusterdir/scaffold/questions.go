@@ -33,7 +33,8 @@ const (
 	uiFlag        = "ui"
 )
 
-const maxNodes = 9
+// MaxNodes is the size of the largest new cluster.
+const MaxNodes = 9
 
 // isLab reports whether the cluster is only for trying things out.
 func isLab(s clusterdir.Settings) bool {
@@ -65,7 +66,7 @@ func (r Request) commonQuestions(people *peopleReader) []clusterdir.Question {
 		{Flag: serverFlag, Clean: strings.ToLower, Check: oneOf("vault", "openbao"), Default: always("vault"),
 			Usage:  "`SERVER` to run: vault, which is the default, or openbao",
 			Prompt: "Server (vault, openbao)"},
-		{Flag: nodesFlag, Check: numberUpTo(maxNodes), Default: always("3"),
+		{Flag: nodesFlag, Check: numberUpTo(MaxNodes), Default: always("3"),
 			Usage:  "`NUMBER` of nodes; the default is 3",
 			Prompt: "Number of nodes"},
 		{Flag: holderFlag, Optional: true, Repeated: true, Check: people.checkWithKey, Fits: people.fits(holderFlag),

@@ -9,7 +9,7 @@ import (
 
 // Drills returns the drills of the lab. replace runs imagebuild up --replace-machine.
 func (l Lab) Drills(r *clusterdir.Run, replace func(name string) error) *drill.Session {
-	return drill.OnDirectory(r, drillMachines{l, r, replace}, l.machines)
+	return drill.NewSession(r, drillMachines{l, r, replace}, l.machines)
 }
 
 // drillMachines implements [drill.Machines].

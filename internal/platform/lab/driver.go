@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -41,7 +42,11 @@ func (d driver) Restarts(ctx context.Context, m vm.Machine) (int, error) {
 }
 
 func (d driver) Create(ctx context.Context, r *clusterdir.Run, m vm.Machine, seed []byte) ([]clusterdir.Task, error) {
-	image, err := filepath.Abs(r.Dir.Path(clusterdir.ImageDir + "/disk.raw"))
+	folder, err := filepath.Abs(r.Dir.Path(clusterdir.ImageDir))
+	if err != nil {
+		return nil, err
+	}
+	image, err := imagelab.DiskOf(folder)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
@@ -46,7 +47,7 @@ func (q qemuEngine) create(ctx context.Context, name, image string, seed []byte)
 	if err != nil {
 		return err
 	}
-	return q.machines.Create(ctx, name, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware})
+	return q.machines.Create(ctx, name, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware, SeedAsCredentials: bake.IsGiven(q.dir)})
 }
 
 func (qemuEngine) launch(cmd *exec.Cmd) error { return cmd.Start() }

@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
@@ -37,20 +39,27 @@ func Open(dir clusterdir.Directory) (Lab, error) {
 // Machines returns the machines that up has created.
 func (l Lab) Machines() ([]vm.Machine, error) { return vm.Recorded(l.dir.Path(recordsFile)) }
 
+// Names returns the names of those machines.
+func (l Lab) Names() ([]string, error) {
+	all, err := l.Machines()
+	var names []string
+	for _, m := range all {
+		names = append(names, m.Name)
+	}
+	return names, err
+}
+
 // Find returns the machine with a name.
 func (l Lab) Find(name string) (vm.Machine, error) {
 	all, err := l.Machines()
 	if err != nil {
 		return vm.Machine{}, err
 	}
-	var names []string
-	for _, m := range all {
-		if m.Name == name {
-			return m, nil
-		}
-		names = append(names, m.Name)
+	if i := slices.IndexFunc(all, func(m vm.Machine) bool { return m.Name == name }); i >= 0 {
+		return all[i], nil
 	}
-	return vm.Machine{}, hints.With(fmt.Errorf("the lab has no machine %q", name), "it has "+cmp.Or(strings.Join(names, ", "), "none yet"))
+	names, _ := l.Names() // They have just been read.
+	return vm.Machine{}, hints.With(fmt.Errorf("the lab has no node %q", name), "it has "+cmp.Or(strings.Join(names, ", "), "no machine"))
 }
 
 // Stop cuts the power of all machines, and leaves no process behind.
@@ -68,6 +77,7 @@ func (l Lab) LinkedState() string {
 }
 
 // Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
+// The directory of a [GivenImage] is deleted.
 func (l Lab) Remove(ctx context.Context) error {
 	unlock, err := l.dir.Lock()
 	if err != nil {
@@ -76,6 +86,9 @@ func (l Lab) Remove(ctx context.Context) error {
 	defer unlock()
 	if err := l.deleteState(ctx); err != nil {
 		return err
+	}
+	if bake.IsGiven(l.dir) {
+		return os.RemoveAll(string(l.dir))
 	}
 	if err := backups.AbandonRestore(l.dir); err != nil {
 		return err

@@ -63,12 +63,16 @@ func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 }
 
 func draftMachines(s clusterdir.Settings, emulated bool) (clusterdir.Draft, error) {
-	layout := machines.Layout{File: inventoryFile, Image: clusterdir.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}}
-	if emulated {
-		layout.Shared = patientRaft
-		layout.Server = shortRaftLog
-	}
+	layout := layoutOfMachines(emulated)
+	layout.Image = clusterdir.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}
 	return draft(s, layout, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
+}
+
+func layoutOfMachines(emulated bool) machines.Layout {
+	if emulated {
+		return machines.Layout{File: inventoryFile, Shared: patientRaft, Server: shortRaftLog}
+	}
+	return machines.Layout{File: inventoryFile}
 }
 
 // draft completes a layout, and answers the given questions with the address of the lab's gateway.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -43,6 +44,7 @@ func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)
 			s.Image = n.Status.Image.Name + " " + n.Status.Image.Version
 			addNode(&row, n.Status)
 			row.API = v.Location.Entrances[fmt.Sprintf("%s:%d", m.Address, portOf(n.Status.APIAddr))]
+			row.Report = v.Location.Entrance(m.Address, strconv.Itoa(imagelab.PortTelemetry)) + "/report"
 		}
 		s.Nodes = append(s.Nodes, row)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -75,7 +76,10 @@ func (p *driver) checkCreation(ctx context.Context, missing []inventory.Machine)
 	if err != nil {
 		return err
 	}
-	problems := []error{p.hypervisor.Check(ctx), seed.CheckSigner(key, p.image.Parameters)}
+	problems := []error{p.hypervisor.Check(ctx)}
+	if !bake.IsGiven(p.run.Dir) { // The lab passes the seeds of such an image as credentials, which need no signature.
+		problems = append(problems, seed.CheckSigner(key, p.image.Parameters))
+	}
 	for _, m := range missing {
 		files, err := p.wanted.SeedFiles(&m)
 		if err != nil {

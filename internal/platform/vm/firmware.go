@@ -1,7 +1,9 @@
 package vm
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -19,13 +21,17 @@ func CheckFirmware() error {
 	return nil
 }
 
-// Firmware returns the variables of a QEMU machine that starts only what the key of the directory's image has signed.
+// Firmware returns the variables of a QEMU machine that starts only what the key of the directory's image has signed. For a
+// given image without such a key, they leave Secure Boot off.
 func Firmware(dir clusterdir.Directory) ([]byte, error) {
-	list, err := readEnrolment(dir, "db.esl")
+	empty, err := text.ReadFile(ovmf.EmptyStore)
 	if err != nil {
 		return nil, err
 	}
-	empty, err := text.ReadFile(ovmf.EmptyStore)
+	list, err := readEnrolment(dir, "db.esl")
+	if errors.Is(err, fs.ErrNotExist) && bake.IsGiven(dir) {
+		return empty, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ const (
 type Record struct {
 	Drill string // empty: there is none
 	Story string // what has happened; empty: the drill could not be staged
-	// Endpoint is where the application of a directory writes.
+	// Endpoint is where the application writes.
 	Endpoint Endpoint
 	// LastKey numbers the attempts to write, and Acknowledged are the keys of those that have succeeded.
 	LastKey      int64

@@ -24,109 +24,78 @@ type Machines interface {
 	Replace(ctx context.Context, name string) error
 }
 
-// directoryCluster is the cluster of a directory. The trainee holds its keys, so it lasts for one of the trainee's commands.
-type directoryCluster struct {
-	run      *clusterdir.Run
-	machines Machines
-	logouts  []func()
-
-	// requireWhole sets these.
-	view  clusterdir.View
-	admin Endpoint
-}
-
-// OnDirectory returns a session for an admin of a directory.
-func OnDirectory(r *clusterdir.Run, machines Machines, tracker Tracker) *Session {
-	c := &directoryCluster{run: r, machines: machines}
-	dir := hints.Quote(string(r.Dir))
-	return &Session{target: c, tracker: tracker, close: c.logout,
-		command: "imagebuild lab drill " + dir, startOver: "abandon it with `imagebuild lab kill " + dir + "`"}
-}
-
-func (c *directoryCluster) checkSuitable() error {
-	if c.run.Provider.Cluster().Size < leastNodes {
-		return hints.With(errTooSmall, "add machines to the directory, and run "+c.run.Dir.Command("up"))
-	}
-	return nil
-}
-
-func (c *directoryCluster) instructions(d Drill) (string, error) {
-	return fmt.Sprintf("Follow %s for the directory %s.\n", d.Procedure(), c.run.Dir), nil
-}
-
-func (c *directoryCluster) endpoint() Endpoint { return c.admin }
-
 // applicationPolicy is all that the lab's background process may do in the cluster.
 const applicationPolicy = `path "` + engine + `/writes/*" { capabilities = ["create", "update"] }
 path "sys/storage/raft/configuration" { capabilities = ["read"] }
 `
 
-func (c *directoryCluster) prepare(ctx context.Context, r *Record) error {
-	if err := c.requireWhole(ctx); err != nil {
-		return hints.With(err, "first run "+c.run.Dir.Command("up"))
+func (s *Session) prepare(ctx context.Context, r *Record) error {
+	if err := s.requireWhole(ctx); err != nil {
+		return hints.With(err, "first run "+s.run.Dir.Command("up"))
 	}
-	err := c.admin.api(ctx, http.MethodPut, "sys/policies/acl/"+engine, map[string]string{"policy": applicationPolicy}, nil)
+	err := s.admin.api(ctx, http.MethodPut, "sys/policies/acl/"+engine, map[string]string{"policy": applicationPolicy}, nil)
 	if err != nil {
 		return err
 	}
 	var created api.Secret
 	request := map[string]any{"policies": []string{engine}, "no_default_policy": true, "ttl": "24h", "display_name": engine}
-	if err := c.admin.api(ctx, http.MethodPut, "auth/token/create-orphan", request, &created); err != nil {
+	if err := s.admin.api(ctx, http.MethodPut, "auth/token/create-orphan", request, &created); err != nil {
 		return err
 	}
 	// The cluster may contain the keys of drills that the background process has forgotten.
-	*r = Record{Endpoint: c.admin, LastKey: time.Now().UnixMilli()}
+	*r = Record{Endpoint: s.admin, LastKey: time.Now().UnixMilli()}
 	r.Endpoint.Token, err = created.TokenID()
 	if err != nil {
 		return err
 	}
-	return retry(ctx, func(ctx context.Context) error { return r.fill(ctx, c.admin.api) })
+	return retry(ctx, func(ctx context.Context) error { return r.fill(ctx, s.admin.api) })
 }
 
 // requireWhole returns an error unless all nodes are ready as imagebuild up defines it, and the people's logins work.
-func (c *directoryCluster) requireWhole(ctx context.Context) (err error) {
-	c.view, err = c.run.Observe(ctx)
+func (s *Session) requireWhole(ctx context.Context) (err error) {
+	s.view, err = s.run.Observe(ctx)
 	if err != nil {
 		return err
 	}
-	if len(c.view.Nodes) == 0 {
+	if len(s.view.Nodes) == 0 {
 		return errors.New("the lab is off")
 	}
-	for _, n := range c.view.Nodes {
+	for _, n := range s.view.Nodes {
 		if reason := n.NotReadyReason(); reason != "" {
 			return fmt.Errorf("%s: %s", n.Name, reason)
 		}
 	}
-	if _, err := c.login(ctx, clusterdir.BreakGlassLogin); err != nil {
+	if _, err := s.login(ctx, clusterdir.BreakGlassLogin); err != nil {
 		return err
 	}
-	c.admin = Endpoint{Proxy: c.view.Location.Proxy, Port: int(c.view.APIPort())}
-	for _, n := range c.view.Nodes {
-		c.admin.Hosts = append(c.admin.Hosts, n.Host())
+	s.admin = Endpoint{Proxy: s.view.Location.Proxy, Port: int(s.view.APIPort())}
+	for _, n := range s.view.Nodes {
+		s.admin.Hosts = append(s.admin.Hosts, n.Host())
 	}
-	c.admin.CA, err = text.ReadFile(c.run.Dir.Path(clusterdir.ClusterCA))
+	s.admin.CA, err = text.ReadFile(s.run.Dir.Path(clusterdir.ClusterCA))
 	if err != nil {
 		return err
 	}
-	c.admin.Token, err = c.login(ctx, clusterdir.AdminLogin)
+	s.admin.Token, err = s.login(ctx, clusterdir.AdminLogin)
 	if err != nil {
 		return err
 	}
-	return c.admin.requireVoters(ctx)
+	return s.admin.requireVoters(ctx)
 }
 
 // login returns a token that lasts until the session is closed.
-func (c *directoryCluster) login(ctx context.Context, role string) (string, error) {
-	login, err := c.run.Access.Login(ctx, c.view, role)
+func (s *Session) login(ctx context.Context, role string) (string, error) {
+	login, err := s.run.Access.Login(ctx, s.view, role)
 	if err != nil {
 		return "", fmt.Errorf("the login with the role %s fails: %w", role, err)
 	}
-	c.logouts = append(c.logouts, login.Close)
+	s.logouts = append(s.logouts, login.Close)
 	return login.Client.Token(), nil
 }
 
-func (c *directoryCluster) logout() {
-	for _, logout := range c.logouts {
+// Close revokes the session's tokens.
+func (s *Session) Close() {
+	for _, logout := range s.logouts {
 		logout()
 	}
 }

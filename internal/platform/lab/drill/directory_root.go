@@ -11,13 +11,13 @@ import (
 )
 
 // generateRoot returns a root token, without which nobody can change the login roles. The trainee's shares must suffice.
-func (c *directoryCluster) generateRoot(ctx context.Context) (string, error) {
-	h := shares.NewHolder(c.run, c.view.Session)
+func (s *Session) generateRoot(ctx context.Context) (string, error) {
+	h := shares.NewHolder(s.run, s.view.Session)
 	defer h.Close()
-	if err := c.approveRoot(ctx, h); err != nil {
+	if err := s.approveRoot(ctx, h); err != nil {
 		return "", err
 	}
-	pending, err := holder.Outstanding(ctx, clusterdir.Clients(c.view.Nodes))
+	pending, err := holder.Outstanding(ctx, clusterdir.Clients(s.view.Nodes))
 	if err != nil {
 		return "", err
 	}
@@ -31,12 +31,12 @@ func (c *directoryCluster) generateRoot(ctx context.Context) (string, error) {
 	return string(token), h.Folder.Remove(envelope)
 }
 
-func (c *directoryCluster) approveRoot(ctx context.Context, h *holder.Holder) error {
+func (s *Session) approveRoot(ctx context.Context, h *holder.Holder) error {
 	key, err := h.Identity.PublicKey()
 	if err != nil {
 		return err
 	}
-	token, err := c.login(ctx, clusterdir.BreakGlassLogin)
+	token, err := s.login(ctx, clusterdir.BreakGlassLogin)
 	if err != nil {
 		return err
 	}

@@ -20,41 +20,22 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-func (c *directoryCluster) scenarios() map[string]scenario {
-	attachSeed := Step{Name: newCertificates.Name, Does: "restarts the node with its seed, which contains node.hcl and the CAs"}
-	return map[string]scenario{
-		lostQuorum:          {stage: c.loseQuorum, steps: []Step{newMachines.by(c.replaceLeftOut)}},
-		changedAddresses:    needsImage("imagebuild up does not move a machine to another address"),
-		lostCluster:         {stage: c.loseAll},
-		lostLogins:          {stage: c.loseLogins, check: c.requireNoException},
-		newCA:               needsImage("it would replace the directory's own CA"),
-		expiredCertificates: {stage: c.expireAll},
-		fullDisk:            needsImage("it would fill this computer's disk"),
-		failedNode:          {stage: c.detachSeed, steps: []Step{attachSeed.by(c.attachSeed)}},
-	}
-}
-
-func needsImage(reason string) scenario {
-	return scenario{refusal: hints.With(errors.New("the lab of a directory cannot stage this drill, because "+reason),
-		"practise it in the lab of `imagebuild lab up IMAGE`")}
-}
-
-func (c *directoryCluster) kill(ctx context.Context, names []string) error {
-	return each(names, func(_ int, name string) error { return c.machines.Kill(ctx, name) })
+func (s *Session) kill(ctx context.Context, names []string) error {
+	return each(names, func(_ int, name string) error { return s.machines.Kill(ctx, name) })
 }
 
 // loseQuorum lets the survivor catch up first, because no procedure can save a write that only the lost members have.
-func (c *directoryCluster) loseQuorum(ctx context.Context) (string, error) {
-	survivor := c.view.Nodes[0]
-	if err := c.admin.awaitReplication(ctx, survivor.Host()); err != nil {
+func (s *Session) loseQuorum(ctx context.Context) (string, error) {
+	survivor := s.view.Nodes[0]
+	if err := s.admin.awaitReplication(ctx, survivor.Host()); err != nil {
 		return "", err
 	}
-	lost := clusterdir.Names(c.view.Nodes[1:])
-	return fmt.Sprintf("%s are off. Treat them as gone for good. Only %s is left.", list(lost), survivor.Name), c.kill(ctx, lost)
+	lost := clusterdir.Names(s.view.Nodes[1:])
+	return fmt.Sprintf("%s are off. Treat them as gone for good. Only %s is left.", list(lost), survivor.Name), s.kill(ctx, lost)
 }
 
-func (c *directoryCluster) replaceLeftOut(ctx context.Context) error {
-	v, err := c.run.Observe(ctx)
+func (s *Session) replaceLeftOut(ctx context.Context) error {
+	v, err := s.run.Observe(ctx)
 	if err != nil {
 		return err
 	}
@@ -63,44 +44,44 @@ func (c *directoryCluster) replaceLeftOut(ctx context.Context) error {
 	}
 	// up replaces one machine in a run, and then fails because of those that are still left out.
 	for _, name := range clusterdir.Names(v.Select(v.IsLeftOut)) {
-		err = c.machines.Replace(ctx, name)
-		if err != nil && !c.serves(ctx, name) {
+		err = s.machines.Replace(ctx, name)
+		if err != nil && !s.serves(ctx, name) {
 			return err
 		}
 	}
 	return err
 }
 
-func (c *directoryCluster) serves(ctx context.Context, name string) bool {
-	v, _ := c.run.Observe(ctx) // After an error, no node serves.
+func (s *Session) serves(ctx context.Context, name string) bool {
+	v, _ := s.run.Observe(ctx) // After an error, no node serves.
 	return slices.Contains(clusterdir.Names(v.Select(clusterdir.Node.Serves)), name)
 }
 
-func (c *directoryCluster) loseAll(ctx context.Context) (string, error) {
-	if err := backups.BeforeChange(c.run).Do(ctx); err != nil {
+func (s *Session) loseAll(ctx context.Context) (string, error) {
+	if err := backups.BeforeChange(s.run).Do(ctx); err != nil {
 		return "", fmt.Errorf("take a backup: %w", err)
 	}
-	names := clusterdir.Names(c.view.Nodes)
-	story := fmt.Sprintf("All machines are off. Treat their disks as lost. The newest backup is in %s.", c.run.Dir.Path(backups.CopiesDir))
-	return story, c.kill(ctx, names)
+	names := clusterdir.Names(s.view.Nodes)
+	story := fmt.Sprintf("All machines are off. Treat their disks as lost. The newest backup is in %s.", s.run.Dir.Path(backups.CopiesDir))
+	return story, s.kill(ctx, names)
 }
 
-func (c *directoryCluster) loseLogins(ctx context.Context) (story string, err error) {
-	root := c.admin
-	root.Token, err = c.generateRoot(ctx)
+func (s *Session) loseLogins(ctx context.Context) (story string, err error) {
+	root := s.admin
+	root.Token, err = s.generateRoot(ctx)
 	if err != nil {
 		return "", fmt.Errorf("generate a root token: %w", err)
 	}
-	story, err = loseLogins(ctx, root.api, cmp.Or(c.run.Provider.Cluster().AuthMount, "cert"), root.CA)
+	story, err = loseLogins(ctx, root.api, cmp.Or(s.run.Provider.Cluster().AuthMount, "cert"), root.CA)
 	notRevoked := root.api(context.WithoutCancel(ctx), http.MethodPut, "auth/token/revoke-self", nil, nil)
 	return story, errors.Join(err, notRevoked)
 }
 
 // requireNoException returns an error while a node allows what only a recovery needs.
-func (c *directoryCluster) requireNoException(context.Context) error {
-	for _, n := range c.view.Nodes {
+func (s *Session) requireNoException() error {
+	for _, n := range s.view.Nodes {
 		for _, notice := range n.Status.Notices {
-			if !keys.IsUsualNotice(c.run.Dir, notice) {
+			if !keys.IsUsualNotice(s.run.Dir, notice) {
 				return fmt.Errorf("%s: %s", n.Name, notice)
 			}
 		}
@@ -109,21 +90,21 @@ func (c *directoryCluster) requireNoException(context.Context) error {
 }
 
 // expireAll installs certificates that last only as long as their installation, because a node refuses an expired one.
-func (c *directoryCluster) expireAll(ctx context.Context) (string, error) {
-	root, err := pki.OpenRoot(c.run.Dir.Path(clusterdir.KeysDir))
+func (s *Session) expireAll(ctx context.Context) (string, error) {
+	root, err := pki.OpenRoot(s.run.Dir.Path(clusterdir.KeysDir))
 	if err != nil {
 		return "", err
 	}
 	lifetime := 3 * time.Minute // The processors may be emulated.
-	if c.run.Provider.Cluster().InContainers {
+	if s.run.Provider.Cluster().InContainers {
 		lifetime = 20 * time.Second
 	}
-	for _, n := range c.view.Nodes {
+	for _, n := range s.view.Nodes {
 		if err := installCertificate(ctx, root, n.Node, lifetime); err != nil {
 			return "", fmt.Errorf("%s: %w", n.Name, err)
 		}
 	}
-	c.run.Say(fmt.Sprintf("The nodes' certificates expire in %s.", lifetime))
+	s.run.Say(fmt.Sprintf("The nodes' certificates expire in %s.", lifetime))
 	return "The nodes have not renewed their certificates, which have expired.", wait.Sleep(ctx, lifetime)
 }
 
@@ -145,23 +126,23 @@ func installCertificate(ctx context.Context, root *pki.Root, n *nodeclient.Node,
 	return err
 }
 
-func (c *directoryCluster) detachSeed(ctx context.Context) (string, error) {
-	name, err := c.restartLast(ctx, true)
+func (s *Session) detachSeed(ctx context.Context) (string, error) {
+	name, err := s.restartLast(ctx, true)
 	return name + " has had a power cut, and its server does not come back.", err
 }
 
-func (c *directoryCluster) attachSeed(ctx context.Context) error {
-	_, err := c.restartLast(ctx, false)
+func (s *Session) attachSeed(ctx context.Context) error {
+	_, err := s.restartLast(ctx, false)
 	return err
 }
 
-func (c *directoryCluster) restartLast(ctx context.Context, withoutSeed bool) (name string, err error) {
-	location, err := c.run.Provider.Locate(ctx, c.run)
+func (s *Session) restartLast(ctx context.Context, withoutSeed bool) (name string, err error) {
+	location, err := s.run.Provider.Locate(ctx, s.run)
 	if err != nil {
 		return "", err
 	}
 	for _, address := range location.Nodes {
 		name = location.Names[address]
 	}
-	return name, c.machines.Restart(ctx, name, withoutSeed)
+	return name, s.machines.Restart(ctx, name, withoutSeed)
 }

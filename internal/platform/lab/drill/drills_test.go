@@ -13,22 +13,10 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestEachLabStagesOrRefusesEachDrill(t *testing.T) {
-	sameName := func(a, b Step) bool { return a.Name == b.Name }
-	for _, d := range All {
-		if s := new(imageCluster).scenarios()[d.Name]; s.stage == nil || !slices.EqualFunc(s.steps, d.Steps, sameName) {
-			t.Errorf("%s on an image: %+v", d.Name, s)
-		}
-		if s := new(directoryCluster).scenarios()[d.Name]; (s.stage == nil) == (s.refusal == nil) {
-			t.Errorf("%s on a directory: %+v", d.Name, s)
-		}
-	}
-}
-
 func TestEachDrillNamesATopicOfTheManual(t *testing.T) {
 	pages := docstest.Pages(t, "../../../..")
 	for _, d := range All {
-		mark := "<!-- topic: " + topics[d.Name] + " -->"
+		mark := "<!-- topic: " + d.topic + " -->"
 		if !slices.ContainsFunc(pages, func(p docstest.Page) bool { return strings.Contains(p.Text, mark) }) {
 			t.Errorf("%s: no page contains %s", d.Name, mark)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
 // certificatesOf parses what an authority of the lab has written.
@@ -34,12 +34,12 @@ func changeRoles(ctx context.Context, api roles.API, mount string, plan func(rol
 
 // loseLogins replaces a CA in all roles. The API needs a root token.
 func loseLogins(ctx context.Context, api roles.API, mount string, ca []byte) (string, error) {
-	lost, err := imagelab.NewAuthority()
+	lost, err := pki.New("A CA whose key is lost", time.Now().AddDate(0, 3, 0))
 	if err != nil {
 		return "", err
 	}
 	err = changeRoles(ctx, api, mount, func(all roles.Roles) (roles.Plan, error) {
-		return all.Trust(certificatesOf(lost.CA()), nil, time.Now())
+		return all.Trust(certificatesOf(lost.Certificate), nil, time.Now())
 	})
 	if err == nil {
 		err = changeRoles(ctx, api, mount, func(all roles.Roles) (roles.Plan, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -35,7 +34,7 @@ func (l Lab) Enter(ctx context.Context, routes supervisor.Routes) (supervisor.Po
 	if reply.Status == nil {
 		return supervisor.Power{}, err
 	}
-	return reply.Status.Power, err
+	return *reply.Status, err
 }
 
 // SwitchOn starts a machine unless it is on. If necessary, it first passes the command to start. The command
@@ -128,5 +127,5 @@ func (l Lab) Send(ctx context.Context, r supervisor.Request) (supervisor.Reply, 
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the lab in %s has not replied within %s", l, timeout))
 	defer cancel()
-	return supervisor.Send(ctx, string(l), r, io.Discard)
+	return supervisor.Send(ctx, string(l), r)
 }

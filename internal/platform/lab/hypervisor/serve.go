@@ -2,7 +2,6 @@ package hypervisor
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"os"
 	"sync"
@@ -80,10 +79,10 @@ func (s *server) startProxy() error {
 	})
 }
 
-func (s *server) Handle(ctx context.Context, r supervisor.Request, _ io.Writer) (reply supervisor.Reply, err error) {
+func (s *server) Handle(ctx context.Context, r supervisor.Request) (reply supervisor.Reply, err error) {
 	switch r.Verb {
 	case supervisor.Status:
-		reply.Status = &supervisor.Report{Power: s.status()}
+		reply.Status = new(s.status())
 		reply.Status.Entrances, err = s.openEntrances(r.Routes)
 	case supervisor.Start:
 		err = s.switchOn(ctx, r.Machine)

@@ -3,7 +3,6 @@ package imagelab
 import (
 	"bytes"
 	"net/netip"
-	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
@@ -26,16 +25,6 @@ func TestStateSet(t *testing.T) {
 	}
 	if got := StateSet([]byte("hostcheck_other 1\n"), "hostcheck_join_state"); got != "" {
 		t.Errorf("state %q of a page without one", got)
-	}
-}
-
-func TestUnfit(t *testing.T) {
-	s := Status{Nodes: []NodeStatus{
-		{Name: "node-1", State: StateRunning, Verdict: "pass at member"}, {Name: "node-2", State: StateRunning, Verdict: "fail at boot"},
-		{Name: "node-3", State: StateOff}, {Name: "node-4", State: StateBooting},
-	}}
-	if got := strings.Join(s.Failing(), " "); got != "node-2 node-4" {
-		t.Errorf("failing: %s", got)
 	}
 }
 

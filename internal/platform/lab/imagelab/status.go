@@ -11,8 +11,6 @@ import (
 	"sync"
 	"text/tabwriter"
 	"time"
-
-	"github.com/strongroom/strongroom/internal/catalogue/check"
 )
 
 // Status is the state of a cluster, as seen from outside.
@@ -37,17 +35,6 @@ type NodeStatus struct {
 	API     string `json:"api,omitempty"`    // on the host's loopback
 	Report  string `json:"report,omitempty"` // URL
 	Console string `json:"console"`          // file
-}
-
-// Failing names the running nodes whose verdict is not pass.
-func (s Status) Failing() []string {
-	var names []string
-	for _, n := range s.Nodes {
-		if n.State != StateOff && !strings.HasPrefix(n.Verdict, string(check.Pass)+" ") {
-			names = append(names, n.Name)
-		}
-	}
-	return names
 }
 
 // IsOff reports whether no machine has power.

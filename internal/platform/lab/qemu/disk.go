@@ -2,6 +2,7 @@ package qemu
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +27,13 @@ type Disk struct {
 	Durable bool
 }
 
-// CopyDisk writes a raw image as a qcow2 file that does not depend on it.
-func CopyDisk(ctx context.Context, raw, path string) error {
-	return run(ctx, "qemu-img", "convert", "-q", "-t", "writeback", "-f", "raw", "-O", "qcow2", raw, path)
+// CopyDisk writes an image as a qcow2 file that does not depend on it. The image is raw unless its suffix names a format.
+func CopyDisk(ctx context.Context, from, path string) error {
+	return run(ctx, "qemu-img", "convert", "-q", "-t", "writeback", "-f", cmp.Or(driverOf(from), "raw"), "-O", "qcow2", from, path)
+}
+
+func driverOf(path string) string {
+	return image.QEMUDriver(strings.TrimPrefix(filepath.Ext(path), "."))
 }
 
 func (d *Disk) cacheMode() string {
@@ -49,7 +54,7 @@ func NewDisk(ctx context.Context, dir, base string) (*Disk, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("read the image: %w", err)
 	}
-	driver := image.QEMUDriver(strings.TrimPrefix(filepath.Ext(base), "."))
+	driver := driverOf(base)
 	if driver == "" {
 		return nil, fmt.Errorf("boot %s: unsupported format, want raw, qcow2, vmdk or vhd", base)
 	}
@@ -62,8 +67,13 @@ func NewDisk(ctx context.Context, dir, base string) (*Disk, error) {
 	if err := run(ctx, "qemu-img", "create", "-q", "-f", "qcow2", "-b", base, "-F", driver, disk.Path); err != nil {
 		return disk, err
 	}
-	disk.Native = !disk.hasTableAt(ctx, 512) && disk.hasTableAt(ctx, 4096)
+	disk.FindBlockSize(ctx)
 	return disk, nil
+}
+
+// FindBlockSize sets Native as the disk's partition table requires.
+func (d *Disk) FindBlockSize(ctx context.Context) {
+	d.Native = !d.hasTableAt(ctx, 512) && d.hasTableAt(ctx, 4096)
 }
 
 // hasTableAt reports whether the header of a GPT, which is the second block of a disk, seems to begin at an offset.

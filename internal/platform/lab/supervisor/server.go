@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/platform/lab/drill"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
@@ -32,7 +31,7 @@ type Machines interface {
 type Backend interface {
 	Machines
 	// Handle serves the remaining verbs. The context ends with the lab.
-	Handle(ctx context.Context, r Request, progress io.Writer) (Reply, error)
+	Handle(ctx context.Context, r Request) (Reply, error)
 }
 
 // Unsupported is the error for a verb that a backend does not know.
@@ -93,13 +92,12 @@ func (s server) handle(ctx context.Context, conn io.ReadWriter) {
 	if err := receive(bufio.NewReader(io.LimitReader(conn, maxRequest)), &r); err != nil {
 		return
 	}
-	out := newReplyWriter(conn)
-	last, err := s.do(ctx, r, out)
+	last, err := s.do(ctx, r)
 	last.Done = true
 	if err != nil {
 		last.Error = hints.Render(err)
 	}
-	out.send(last)
+	_ = json.NewEncoder(conn).Encode(last) // The client may have disconnected.
 }
 
 func receive(r *bufio.Reader, into any) error {
@@ -110,7 +108,7 @@ func receive(r *bufio.Reader, into any) error {
 	return json.Unmarshal(line, into)
 }
 
-func (s server) do(ctx context.Context, r Request, progress io.Writer) (Reply, error) {
+func (s server) do(ctx context.Context, r Request) (Reply, error) {
 	switch r.Verb {
 	case Down:
 		s.cancel(errDown)
@@ -124,7 +122,7 @@ func (s server) do(ctx context.Context, r Request, progress io.Writer) (Reply, e
 	case Heal:
 		return Reply{}, s.heal(r.Node)
 	}
-	return s.lab.Handle(ctx, r, progress)
+	return s.lab.Handle(ctx, r)
 }
 
 // heal reconnects one node, or all that are up.
@@ -139,17 +137,4 @@ func (s server) heal(name string) error {
 		}
 	}
 	return nil
-}
-
-// RunDrill carries out one of the verbs of a drill, and returns the text for the user.
-func RunDrill(ctx context.Context, session *drill.Session, verb Verb, name string) (string, error) {
-	switch verb {
-	case StageDrill:
-		return session.Stage(ctx, name)
-	case DrillStep:
-		return "", session.Do(ctx, name)
-	case CheckDrill:
-		return session.Check(ctx)
-	}
-	return "", Unsupported(verb)
 }

@@ -10,6 +10,15 @@ import (
 	"syscall"
 )
 
+const (
+	socketName = "control"
+	// LogName is the log of the supervisor, in the state directory.
+	LogName = "lab.log"
+)
+
+// ErrNoLab means that the supervisor does not run.
+var ErrNoLab = errors.New("no lab is up")
+
 // listen creates the control socket. The path of a socket is limited to 107 bytes, so it is bound relative to the directory's descriptor.
 func listen(stateDir string) (net.Listener, error) {
 	dir, err := os.Open(stateDir)

@@ -6,22 +6,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/platform/lab/drill"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func emptyLabDirectory(t *testing.T) clusterdir.Directory {
-	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
-	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
-	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
-	return dir
-}
-
 func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
-	dir := string(emptyLabDirectory(t))
+	dir := filepath.Dir(writeTemporary(t, "lab.hcl", ""))
 	for name, want := range map[string]string{
 		"kill":   "(?s)Cut the power.*The power is off.*imagebuild up",
 		"remove": "(?s)Destroy all machines.*The machines are destroyed.*imagebuild up",
@@ -34,10 +27,12 @@ func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
 }
 
 func TestLabCommandsChooseTheirLab(t *testing.T) {
-	dir := emptyLabDirectory(t)
+	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
+	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
+	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
 	t.Chdir(string(dir))
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	t.Setenv(drill.StateVariable, "")
+	states := t.TempDir()
+	t.Setenv("XDG_STATE_HOME", states)
 	expect := func(line string, wantCode int, want string) {
 		t.Helper()
 		if code, out, stderr := cli(strings.Split("lab "+line, " ")...); code != wantCode || !strings.Contains(out+stderr, want) {
@@ -54,10 +49,12 @@ func TestLabCommandsChooseTheirLab(t *testing.T) {
 	expect("remove .", exitFailure, "pass --yes")
 	expect("remove . --yes", exitOK, "The machines are destroyed")
 
-	ofImage := must.Get(supervisor.DefaultDir())
-	must.NoError(t, os.MkdirAll(ofImage, 0o700))
-	must.NoError(t, os.WriteFile(filepath.Join(ofImage, "lab.lock"), nil, 0o600))
+	state := filepath.Join(states, "strongroom", "lab")
+	ofImage := clusterdir.Directory(filepath.Join(state, "image-lab"))
+	must.NoError(t, os.CopyFS(string(ofImage), fstest.MapFS{"lab.hcl": {}, bake.GivenFile: {}}))
 	expect("remove --dry-run", exitUsage, "there are two labs")
-	expect("status", exitFailure, "no lab is up in "+ofImage)
-	expect("status .", exitOK, "The lab is off")
+	expect("status", exitOK, "run: "+ofImage.Command("up"))
+	expect("status .", exitOK, "run: imagebuild up .")
+	expect("remove --yes --state "+state, exitOK, "The directory is deleted")
+	expect("status --state "+state, exitFailure, "no lab is up in "+state)
 }

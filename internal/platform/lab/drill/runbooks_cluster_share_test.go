@@ -17,7 +17,7 @@ const identityName = "identity.txt"
 
 // handOverShare makes the trainee the only key holder, as if after imagebuild shares fetch. The share is also written in
 // the clear, for the server's own commands, which an image of an earlier release requires.
-func (s *imageCluster) handOverShare(ctx context.Context, keys imagelab.Keys) error {
+func (s *standalone) handOverShare(ctx context.Context, keys imagelab.Keys) error {
 	nodes, err := s.statuses(ctx) // The context also learns the keys of the nodes, as it does in daily work.
 	if err != nil {
 		return err

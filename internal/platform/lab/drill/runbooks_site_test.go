@@ -1,9 +1,8 @@
-package supervisor
+package drill
 
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -26,7 +25,6 @@ import (
 
 // site is a lab whose nodes are containers. They have the host names that the manual uses.
 type site struct {
-	Lab     // only what drills need is implemented
 	t       *testing.T
 	world   *world.World
 	nodes   []*world.Node
@@ -144,10 +142,8 @@ func (s *site) unseal(ctx context.Context, hosts []string) {
 	}
 }
 
-func (s *site) Names() []string                        { return []string{"vault-1", "vault-2", "vault-3"} }
-func (s *site) CA() []byte                             { return s.access.Authority.Bundle() }
-func (s *site) Status(context.Context) imagelab.Status { return imagelab.Status{} }
-func (s *site) Close() error                           { return nil }
+func (s *site) Names() []string { return []string{"vault-1", "vault-2", "vault-3"} }
+func (s *site) CA() []byte      { return s.access.Authority.Bundle() }
 
 func (s *site) Access() imagelab.Access {
 	s.mu.Lock()
@@ -192,22 +188,5 @@ func (s *site) Move(name string) error {
 		s.access.Hosts[i] = name + ".new.example.net"
 		s.world.Name(s.access.Hosts[i], address)
 		n.Move(address)
-	})
-}
-
-// supervise serves the site as `lab up` would, until the test ends.
-func (s *site) supervise(dir string) {
-	ours, theirs := net.Pipe()
-	done := make(chan error, 1)
-	go func() {
-		defer theirs.Close()
-		done <- serveConnection(theirs, func(context.Context, imagelab.ClusterOptions) (Lab, error) { return s, nil })
-	}()
-	must.Get(0, newReplyWriter(ours).encoder.Encode(upRequest{Dir: dir}))
-	must.Get(0, must.Get(readReplies(ours, s.t.Output())).err())
-	must.Get(0, newReplyWriter(ours).encoder.Encode(Request{Verb: "stay"}))
-	s.t.Cleanup(func() {
-		must.Get(0, TakeDown(context.Background(), dir))
-		must.Get(0, <-done)
 	})
 }

@@ -1,12 +1,12 @@
 package drill
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
@@ -20,7 +20,7 @@ import (
 )
 
 // fillDisks writes large secrets until the cluster has accepted none for a while.
-func (s *imageCluster) fillDisks(ctx context.Context) (string, error) {
+func (s *standalone) fillDisks(ctx context.Context) (string, error) {
 	const size = 900 << 10 // below the largest entry of Raft
 	value, written := map[string]string{"value": strings.Repeat("x", size)}, 0
 	slowest := time.Second
@@ -32,7 +32,7 @@ func (s *imageCluster) fillDisks(ctx context.Context) (string, error) {
 		}
 		last, slowest = time.Now(), max(slowest, min(time.Since(began), 5*time.Second))
 		if written++; written%100 == 0 {
-			s.log.Info("filling the disks", "MiB", written*size>>20)
+			s.site.t.Logf("%d MiB are written", written*size>>20)
 		}
 	}
 	return fmt.Sprintf("An application has written %d MiB to %s/ballast, and the cluster accepts no more.",
@@ -40,7 +40,7 @@ func (s *imageCluster) fillDisks(ctx context.Context) (string, error) {
 }
 
 // backUp stores an archive and its key with the trainee's files, and returns the archive's name.
-func (s *imageCluster) backUp(ctx context.Context) (archive string, err error) {
+func (s *standalone) backUp(ctx context.Context) (archive string, err error) {
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		return "", err
@@ -57,7 +57,7 @@ func (s *imageCluster) backUp(ctx context.Context) (archive string, err error) {
 		taker := snapshot.Taker{Options: snapshot.Options{
 			Source: source{c}, Sinks: []snapshot.Sink{snapshot.File{Directory: s.dir}}, Recipients: []string{key.Recipient().String()},
 			Every: time.Hour, Retention: snapshot.Retention{For: time.Hour, Least: 1}, ClusterName: standing.ClusterName,
-			NodeID: host, Server: cmp.Or(s.site.Access().Server, "vault"), Now: time.Now, Log: s.log,
+			NodeID: host, Server: s.site.Access().Server, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 		}}
 		result, err := taker.Run(ctx, true)
 		if err != nil || !result.Active {

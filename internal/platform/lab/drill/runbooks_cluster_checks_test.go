@@ -20,7 +20,7 @@ import (
 )
 
 // requireWhole returns an error unless the nodes are exactly the healthy voters, all take traffic, and all logins work.
-func (s *imageCluster) requireWhole(ctx context.Context) error {
+func (s *standalone) requireWhole(ctx context.Context) error {
 	access := s.site.Access()
 	for _, host := range access.Hosts {
 		if err := s.healthy(ctx, host); err != nil {
@@ -35,7 +35,7 @@ func (s *imageCluster) requireWhole(ctx context.Context) error {
 		s.login(ctx, "admins", s.own), s.login(ctx, "break-glass", s.own))
 }
 
-func (s *imageCluster) healthy(ctx context.Context, host string) error {
+func (s *standalone) healthy(ctx context.Context, host string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url(host, s.site.Access().Services.Telemetry)+"/healthz", nil)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (s *imageCluster) healthy(ctx context.Context, host string) error {
 	return fmt.Errorf("%s: %s", response.Status, bytes.TrimSpace(reason))
 }
 
-func (s *imageCluster) login(ctx context.Context, role string, material imagelab.Material) error {
+func (s *standalone) login(ctx context.Context, role string, material imagelab.Material) error {
 	pair, err := tls.X509KeyPair(material.Cert, material.Key)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s *imageCluster) login(ctx context.Context, role string, material imagelab
 }
 
 // statuses asks each node through the trainee's context.
-func (s *imageCluster) statuses(ctx context.Context) ([]operator.NodeStatus, error) {
+func (s *standalone) statuses(ctx context.Context) ([]operator.NodeStatus, error) {
 	session, err := nodeclient.Open(filepath.Join(s.dir, contextName), "lab")
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *imageCluster) statuses(ctx context.Context) ([]operator.NodeStatus, err
 }
 
 // requireNoException returns an error while a node allows what only a recovery needs.
-func (s *imageCluster) requireNoException(ctx context.Context) error {
+func (s *standalone) requireNoException(ctx context.Context) error {
 	all, err := s.statuses(ctx)
 	if i := slices.IndexFunc(all, func(n operator.NodeStatus) bool { return len(n.Notices) > 0 }); i >= 0 {
 		return fmt.Errorf("%s: %s", s.site.Access().Hosts[i], all[i].Notices[0])

@@ -11,36 +11,50 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
-func (s *imageCluster) scenarios() map[string]scenario {
+// scenario is an emergency in a cluster without a directory.
+type scenario struct {
+	// stage breaks the cluster, and says what has happened.
+	stage func(context.Context) (string, error)
+	steps platformSteps
+	// check may require more than that the cluster is whole.
+	check func(context.Context) error
+}
+
+// platformSteps are what operators do on their platform, by the word that follows "platform" on the page.
+type platformSteps map[string]func(context.Context) error
+
+// scenarios returns them by the sections of the page.
+func (s *standalone) scenarios() map[string]scenario {
 	return map[string]scenario{
-		lostQuorum:       {stage: s.loseQuorum, steps: []Step{newMachines.by(s.switchAllOn)}},
-		changedAddresses: {stage: s.moveAll},
-		lostCluster:      {stage: s.loseAll, steps: []Step{firstMachine.by(s.switchFirstOn), newMachines.by(s.switchAllOn)}},
-		lostLogins:       {stage: s.loseLogins, check: s.requireNoException},
-		newCA: {stage: s.announceCA, check: s.requireNewCAOnly,
-			steps: []Step{trustBoth.by(s.trustBoth), useNewCA.by(s.useNewCA), trustNew.by(s.trustNew)}},
-		expiredCertificates: {stage: s.expireAll, steps: []Step{newCertificates.by(s.issueAll)}},
-		fullDisk:            {stage: s.fillDisks, steps: []Step{enlargeDisks.by(s.enlargeAll)}},
-		failedNode:          {stage: s.spoilOne, steps: []Step{newCertificates.by(s.issueAll)}},
+		"lost-quorum":       {stage: s.loseQuorum, steps: platformSteps{"new-machines": s.switchAllOn}},
+		"changed-addresses": {stage: s.moveAll},
+		"restore-into-a-new-cluster": {stage: s.loseAll,
+			steps: platformSteps{"first-machine": s.switchFirstOn, "new-machines": s.switchAllOn}},
+		"all-logins-lost": {stage: s.loseLogins, check: s.requireNoException},
+		"new-ca": {stage: s.announceCA, check: s.requireNewCAOnly,
+			steps: platformSteps{"trust-both": s.trustBoth, "new-certificates": s.useNewCA, "trust-new": s.trustNew}},
+		"all-certificates-expired": {stage: s.expireAll, steps: platformSteps{"new-certificates": s.issueAll}},
+		"full-disk":                {stage: s.fillDisks, steps: platformSteps{"enlarge-disks": s.enlargeAll}},
+		"a-node-does-not-start":    {stage: s.spoilOne, steps: platformSteps{"new-certificates": s.issueAll}},
 	}
 }
 
-func (s *imageCluster) forAll(do func(name string) error) error {
+func (s *standalone) forAll(do func(name string) error) error {
 	return each(s.site.Names(), func(_ int, name string) error { return do(name) })
 }
 
-func (s *imageCluster) switchAllOn(ctx context.Context) error {
+func (s *standalone) switchAllOn(ctx context.Context) error {
 	return s.forAll(func(name string) error { return s.site.SwitchOn(ctx, name) })
 }
 
-func (s *imageCluster) switchFirstOn(ctx context.Context) error {
+func (s *standalone) switchFirstOn(ctx context.Context) error {
 	return s.site.SwitchOn(ctx, s.site.Names()[0])
 }
 
-func (s *imageCluster) enlargeAll(context.Context) error { return s.forAll(s.site.Enlarge) }
+func (s *standalone) enlargeAll(context.Context) error { return s.forAll(s.site.Enlarge) }
 
 // issueAll gives each node a certificate of the current CA.
-func (s *imageCluster) issueAll(context.Context) error {
+func (s *standalone) issueAll(context.Context) error {
 	hosts := s.site.Access().Hosts
 	return each(s.site.Names(), func(i int, name string) error {
 		material, err := s.ca.Issue(hosts[i])
@@ -54,7 +68,7 @@ func (s *imageCluster) issueAll(context.Context) error {
 
 // loseQuorum lets the survivor catch up first. A write that only the lost members have is lost with them, which no
 // procedure can prevent.
-func (s *imageCluster) loseQuorum(ctx context.Context) (string, error) {
+func (s *standalone) loseQuorum(ctx context.Context) (string, error) {
 	hosts := s.site.Access().Hosts
 	if err := s.endpoint().awaitReplication(ctx, hosts[0]); err != nil {
 		return "", err
@@ -63,7 +77,7 @@ func (s *imageCluster) loseQuorum(ctx context.Context) (string, error) {
 		each(s.site.Names()[1:], func(_ int, name string) error { return s.site.Erase(name) })
 }
 
-func (s *imageCluster) moveAll(ctx context.Context) (string, error) {
+func (s *standalone) moveAll(ctx context.Context) (string, error) {
 	if err := errors.Join(s.forAll(s.site.SwitchOff), s.forAll(s.site.Move), s.issueAll(ctx)); err != nil {
 		return "", err
 	}
@@ -71,19 +85,16 @@ func (s *imageCluster) moveAll(ctx context.Context) (string, error) {
 		list(s.site.Access().Hosts) + ".", s.switchAllOn(ctx)
 }
 
-func (s *imageCluster) loseAll(ctx context.Context) (string, error) {
+func (s *standalone) loseAll(ctx context.Context) (string, error) {
 	archive, err := s.backUp(ctx)
 	if err != nil {
 		return "", fmt.Errorf("take a backup: %w", err)
 	}
 	story := "All machines are gone, with their disks. The newest backup is " + archive + ", and its key is key.txt."
-	if len(s.site.Access().Keys.UnsealKey.Reveal()) > 0 {
-		story += "\nThe seal is shamir. After the restore, the lab unseals the nodes with the old cluster's key."
-	}
 	return story, s.forAll(s.site.Erase)
 }
 
-func (s *imageCluster) expireAll(ctx context.Context) (string, error) {
+func (s *standalone) expireAll(ctx context.Context) (string, error) {
 	hosts := s.site.Access().Hosts
 	err := each(s.site.Names(), func(i int, name string) error {
 		certificate, key, err := s.ca.IssueUntil(time.Now().Add(-10*time.Minute), hosts[i])
@@ -96,7 +107,7 @@ func (s *imageCluster) expireAll(ctx context.Context) (string, error) {
 }
 
 // spoilOne gives the last node a certificate for another name.
-func (s *imageCluster) spoilOne(ctx context.Context) (string, error) {
+func (s *standalone) spoilOne(ctx context.Context) (string, error) {
 	last := len(s.site.Names()) - 1
 	name := s.site.Names()[last]
 	material, err := s.ca.Issue("shop.example.net")
@@ -107,11 +118,11 @@ func (s *imageCluster) spoilOne(ctx context.Context) (string, error) {
 	return s.site.Access().Hosts[last] + " has had a power cut, and its server does not come back.", s.site.SwitchOn(ctx, name)
 }
 
-func (s *imageCluster) loseLogins(ctx context.Context) (string, error) {
+func (s *standalone) loseLogins(ctx context.Context) (string, error) {
 	return loseLogins(ctx, s.api, "cert", s.ca.CA())
 }
 
-func (s *imageCluster) announceCA(context.Context) (_ string, err error) {
+func (s *standalone) announceCA(context.Context) (_ string, err error) {
 	s.old = s.ca
 	if s.next, err = s.site.Access().Authority.Successor(); err != nil {
 		return "", err
@@ -120,17 +131,17 @@ func (s *imageCluster) announceCA(context.Context) (_ string, err error) {
 		s.writeFiles(map[string][]byte{"old-ca.pem": s.old.CA(), "new-ca.pem": s.next.CA()})
 }
 
-func (s *imageCluster) trustBoth(ctx context.Context) error {
+func (s *standalone) trustBoth(ctx context.Context) error {
 	s.trusted = slices.Concat(s.old.CA(), s.next.CA())
 	return s.issueAll(ctx)
 }
 
-func (s *imageCluster) useNewCA(ctx context.Context) error {
+func (s *standalone) useNewCA(ctx context.Context) error {
 	s.ca = s.next
 	return errors.Join(s.trustBoth(ctx), s.issueOwn())
 }
 
-func (s *imageCluster) trustNew(ctx context.Context) error {
+func (s *standalone) trustNew(ctx context.Context) error {
 	if s.ca != s.next {
 		return errors.New("the nodes still get certificates of the old CA, and would not start without it")
 	}
@@ -138,7 +149,7 @@ func (s *imageCluster) trustNew(ctx context.Context) error {
 	return s.issueAll(ctx)
 }
 
-func (s *imageCluster) requireNewCAOnly(ctx context.Context) error {
+func (s *standalone) requireNewCAOnly(ctx context.Context) error {
 	all, err := roles.Read(ctx, s.api, "cert")
 	for _, r := range all.Ours {
 		if slices.ContainsFunc(r.CAs, certificatesOf(s.old.CA())[0].Equal) {

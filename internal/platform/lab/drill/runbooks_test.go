@@ -1,6 +1,7 @@
-package supervisor
+package drill
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/drill"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -30,6 +31,9 @@ type step struct {
 	commands string
 	prints   []string
 }
+
+// onPlatform begins a step that the test carries out in place of a cloud or a CA.
+const onPlatform = "platform "
 
 // procedures reads the page for clusters without a directory, and returns its sections by their anchors.
 func procedures(t *testing.T) map[string][]step {
@@ -54,16 +58,16 @@ func procedures(t *testing.T) map[string][]step {
 
 func TestEveryProcedureHasADrill(t *testing.T) {
 	page := procedures(t)
-	for _, d := range drill.All {
-		for _, s := range d.Steps {
-			if !slices.ContainsFunc(page[d.Name], func(on step) bool { return strings.HasSuffix(on.commands, "--do "+s.Name+"\n") }) {
-				t.Errorf("the section %s does not name the step %s", d.Name, s.Name)
+	for name, scenario := range new(standalone).scenarios() {
+		for wanted := range scenario.steps {
+			if !slices.ContainsFunc(page[name], func(on step) bool { return on.commands == onPlatform+wanted+"\n" }) {
+				t.Errorf("the section %s does not name the step %s", name, wanted)
 			}
 		}
-		if len(page[d.Name]) == 0 {
-			t.Errorf("the section %s has no commands", d.Name)
+		if len(page[name]) == 0 {
+			t.Errorf("the section %s has no commands", name)
 		}
-		delete(page, d.Name)
+		delete(page, name)
 	}
 	for name, steps := range page {
 		if len(steps) > 0 && !slices.Contains([]string{holderLeaves, powerCut}, name) {
@@ -75,22 +79,22 @@ func TestEveryProcedureHasADrill(t *testing.T) {
 // quick are the drills of `make test`. The others restart all nodes in turn.
 var quick = []string{"lost-quorum", "changed-addresses", "a-node-does-not-start"}
 
-// Each drill is staged by the real imagebuild, and mended with the commands of the page.
+// Each drill is staged in a cluster without a directory, and mended with the commands of the page.
 func TestRunbooks(t *testing.T) {
 	programs, page := world.Build(t, "hostcheck", "imagebuild"), procedures(t)
 	var drills sync.WaitGroup
 	slots := make(chan struct{}, 4)
-	for _, d := range drill.All {
-		if !testsuite.Slow && !slices.Contains(quick, d.Name) {
+	for name := range new(standalone).scenarios() {
+		if !testsuite.Slow && !slices.Contains(quick, name) {
 			continue
 		}
 		server := servertest.Program(t)
 		drills.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			t.Run(d.Name, func(t *testing.T) {
+			t.Run(name, func(t *testing.T) {
 				if world.Enter(t) {
-					practise(t, d, page[d.Name], programs, server)
+					practise(t, name, page[name], programs, server)
 				}
 			})
 		})
@@ -102,39 +106,75 @@ func TestRunbooks(t *testing.T) {
 	drills.Wait()
 }
 
-func practise(t *testing.T, d drill.Drill, steps []step, programs, server string) {
+func practise(t *testing.T, name string, steps []step, programs, server string) {
 	dataMiB := 512
-	if d.Name == "full-disk" {
+	if name == "full-disk" {
 		dataMiB = 96
 	}
 	s := newSite(t, programs+"/hostcheck", server, dataMiB)
-	sh := s.stage(d.Name, programs, server)
-	if out, err := sh.run("imagebuild lab drill --finish"); err == nil {
-		t.Fatalf("the drill has broken nothing:\n%s", out)
+	e := s.stage(name, programs, server)
+	if e.requireMended(t.Context()) == nil {
+		t.Fatal("the drill has broken nothing")
 	}
-	if d.Name == "new-ca" && strings.HasPrefix(sh.follow(step{commands: "vault version"}), "OpenBao v2.5.") {
-		sh.follow(step{commands: "imagebuild node recover generate-root"}) // as the first step says for that release
+	if name == "new-ca" && strings.HasPrefix(e.follow(step{commands: "vault version"}), "OpenBao v2.5.") {
+		e.follow(step{commands: "imagebuild node recover generate-root"}) // as the first step says for that release
 	}
 	began := time.Now()
 	for _, next := range steps {
-		sh.follow(next)
+		if wanted, isPlatforms := strings.CutPrefix(next.commands, onPlatform); isPlatforms {
+			must.NoError(t, e.steps[strings.TrimSpace(wanted)](t.Context()))
+		} else {
+			e.follow(next)
+		}
 	}
 	took := time.Since(began).Round(time.Second)
-	result := sh.follow(step{commands: "imagebuild lab drill --finish", prints: []string{"The drill is over."}})
-	s.world.Summary(fmt.Sprintf("the procedure took %s. %s", took, result))
+	eventually.Succeeds(t, "the cluster is whole, and has every write", world.Patience, func() error { return e.requireMended(t.Context()) })
+	s.world.Summary(fmt.Sprintf("the procedure took %s", took))
 }
 
-// stage starts the lab and a drill, and returns the shell that the drill describes.
-func (s *site) stage(name, programs, server string) *shell {
-	d := must.Get(drill.Find(name))
-	const home, state = world.Directory + "/home", world.Directory + "/lab"
-	s.world.Shell(`mkdir $1 && ln -s "$2/imagebuild" $1 && ln -s "$3" $1/vault && touch $1/state`, home, programs, server)
-	s.supervise(state)
-	sh := &shell{t: s.t, home: home}
+// emergency is a scenario that is under way.
+type emergency struct {
+	scenario
+	*shell
+	cluster     *standalone
+	application *Application
+}
 
-	briefing := sh.follow(step{commands: "imagebuild lab --state " + state + " drill " + d.Name, prints: []string{d.Procedure()}})
-	sh.follow(step{commands: regexp.MustCompile(`cd .* && .*`).FindString(briefing)})
-	return sh
+// stage starts the cluster, and breaks it.
+func (s *site) stage(name, programs, server string) emergency {
+	const home = world.Directory + "/home"
+	ctx := s.t.Context()
+	s.world.Shell(`mkdir $1 && ln -s "$2/imagebuild" $1 && ln -s "$3" $1/vault && touch $1/state`, home, programs, server)
+	must.NoError(s.t, s.Up(ctx))
+	cluster := &standalone{site: s, dir: world.Directory + "/operator"}
+	e := emergency{cluster.scenarios()[name], &shell{t: s.t, home: home}, cluster, NewApplication()}
+	e.application.connect = func(Record) roles.API { return cluster.api }
+	s.t.Cleanup(e.application.Close)
+
+	r := Record{Drill: name}
+	must.NoError(s.t, cluster.prepare(ctx, &r))
+	r.Story = must.Get(e.stage(ctx))
+	must.NoError(s.t, e.application.SaveDrill(ctx, r))
+	e.transcript = r.Story
+	e.follow(step{commands: "cd " + cluster.dir + " && . ./env"})
+	return e
+}
+
+func (e emergency) requireMended(ctx context.Context) error {
+	if err := e.cluster.requireWhole(ctx); err != nil {
+		return err
+	}
+	if e.check != nil {
+		if err := e.check(ctx); err != nil {
+			return err
+		}
+	}
+	r := must.Get(e.application.LoadDrill(ctx))
+	lost, err := r.lostWrites(ctx, e.cluster.api)
+	if len(lost) > 0 {
+		return fmt.Errorf("the acknowledged writes %v are lost", lost)
+	}
+	return err
 }
 
 // agentReportsMissingCA tests the metric behind the alert that calls for the procedure of a new CA.
@@ -177,7 +217,7 @@ type shell struct {
 var (
 	// looks matches commands that change nothing. The operator repeats them until they print what the page shows, which
 	// may be an error.
-	looks = regexp.MustCompile(`imagebuild (node (status|logs)|lab drill --finish)|autopilot state|^\s*vault login`)
+	looks = regexp.MustCompile(`imagebuild node (status|logs)|autopilot state|^\s*vault login`)
 	// copied are the words in capitals, and where the operator finds their values.
 	copied = map[string]*regexp.Regexp{
 		"BACKUP":     regexp.MustCompile(`backup is (\S+),`),
