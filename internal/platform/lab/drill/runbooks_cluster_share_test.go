@@ -9,15 +9,14 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // identityName is the file with the trainee's private key as a key holder.
 const identityName = "identity.txt"
 
 // handOverShare makes the trainee the only key holder, as if after imagebuild shares fetch. The share is also written in
-// the clear, for the server's own commands, which an image of an earlier release requires.
-func (s *standalone) handOverShare(ctx context.Context, keys imagelab.Keys) error {
+// the clear, for the server's own commands.
+func (s *standalone) handOverShare(ctx context.Context, keys clusterKeys) error {
 	nodes, err := s.statuses(ctx) // The context also learns the keys of the nodes, as it does in daily work.
 	if err != nil {
 		return err

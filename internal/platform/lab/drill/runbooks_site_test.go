@@ -23,6 +23,17 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
+// access is what the test knows of a cluster.
+type access struct {
+	imagelab.Access
+	Server  string // the product's ID
+	Pattern string // matches the host names that the nodes have, or can get
+	Keys    clusterKeys
+}
+
+// clusterKeys has either an unseal key or a recovery key.
+type clusterKeys struct{ RootToken, UnsealKey, RecoveryKey reference.Secret }
+
 // site is a lab whose nodes are containers. They have the host names that the manual uses.
 type site struct {
 	t       *testing.T
@@ -32,16 +43,16 @@ type site struct {
 	shamir  bool
 
 	mu       sync.Mutex
-	access   imagelab.Access
+	access   access
 	material []imagelab.Material
 }
 
 func newSite(t *testing.T, hostcheck, server string, dataMiB int) *site {
 	authority := must.Get(imagelab.NewAuthority())
-	s := &site{t: t, dataMiB: dataMiB, world: world.New(t), access: imagelab.Access{
-		Authority: authority, Operators: must.Get(authority.NewOperators(operator.DefaultPort)),
-		Services: must.Get(imagelab.ServicesOf(nil)), Pattern: "vault-*.example.net", Server: servertest.Product().ID,
-	}}
+	s := &site{t: t, dataMiB: dataMiB, world: world.New(t), access: access{Pattern: "vault-*.example.net", Server: servertest.Product().ID}}
+	s.access.Access = imagelab.Access{
+		Authority: authority, Operators: must.Get(authority.NewOperators(operator.DefaultPort)), Services: must.Get(imagelab.ServicesOf(nil)),
+	}
 	booted := s.world.NewImage(hostcheck, server)
 	for i, name := range s.Names() {
 		host, address := name+".example.net", fmt.Sprint(world.Subnet, 11+i)
@@ -104,7 +115,7 @@ func (s *site) Up(ctx context.Context) error {
 	eventually.Succeeds(s.t, "the first node is initialised", world.Patience, func() error {
 		return first.Write(ctx, "sys/init", nil, request, &keys)
 	})
-	s.access.Keys = imagelab.Keys{RootToken: reference.NewSecret([]byte(keys.Token))}
+	s.access.Keys = clusterKeys{RootToken: reference.NewSecret([]byte(keys.Token))}
 	if s.shamir {
 		s.access.Keys.UnsealKey = reference.NewSecret([]byte(keys.Unseal[0]))
 	} else {
@@ -145,7 +156,7 @@ func (s *site) unseal(ctx context.Context, hosts []string) {
 func (s *site) Names() []string { return []string{"vault-1", "vault-2", "vault-3"} }
 func (s *site) CA() []byte      { return s.access.Authority.Bundle() }
 
-func (s *site) Access() imagelab.Access {
+func (s *site) Access() access {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.access

@@ -15,14 +15,10 @@ import (
 
 // Access is what the people who operate a cluster hold.
 type Access struct {
-	Server    string // the product's ID; empty in a lab that an earlier release has started
 	Authority *Authority
-	Keys      Keys
 	Services  Services
 	Hosts     []string // of the nodes, in the order of their names
-	Pattern   string   // matches the host names that the nodes have, or can get
 	Proxy     string   // the URL of the proxy that reaches the hosts; empty: they are reached directly
-	Entrance  string   // the address on the loopback that leads to the active node; empty without a proxy
 	Operators Operators
 }
 

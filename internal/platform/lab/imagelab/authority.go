@@ -68,6 +68,9 @@ func (a *Authority) IssueFor(name string, addresses ...netip.Addr) (certificate,
 	return a.IssueUntil(a.ca.Certificate.NotAfter, name, addresses...)
 }
 
+// Material is the TLS material of a node, in PEM.
+type Material struct{ Cert, Key, CA []byte }
+
 // Issue issues a certificate that expires with the authority.
 func (a *Authority) Issue(name string) (Material, error) {
 	certificate, key, err := a.IssueFor(name)

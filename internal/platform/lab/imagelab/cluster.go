@@ -37,14 +37,14 @@ type ClusterOptions struct {
 	// Operator turns the operator's API on, and boots a machine again when its guest reboots. See [Cluster.Access].
 	Operator bool
 	// TPM gives each machine a TPM.
-	TPM bool `json:"-"`
+	TPM bool
 	// Prepare may change the credentials of a node, for tests of failures.
-	Prepare func(name string, credentials []qemu.Credential) ([]qemu.Credential, error) `json:"-"`
+	Prepare func(name string, credentials []qemu.Credential) ([]qemu.Credential, error)
 	// Disks has the disk images of nodes that boot another one than Image, by name.
 	Disks map[string]string
 	// Netboot has the nodes that boot over the network, by name. Each has an empty disk with the serial number "data".
-	Netboot map[string]network.Boot `json:"-"`
-	Log     *slog.Logger            `json:"-"`
+	Netboot map[string]network.Boot
+	Log     *slog.Logger
 }
 
 // Seal types.
@@ -64,7 +64,6 @@ type Cluster struct {
 	transit   *Transit // nil: shamir
 	operators Operators
 	proxy     string // URL
-	entrance  string // as in [Access]
 	boots     chan struct{}
 	ctx       context.Context // terminates the machines
 	cancel    context.CancelFunc
@@ -319,20 +318,6 @@ func (c *Cluster) PowerOff(ctx context.Context, name string) error {
 		}
 		return n.Close()
 	})
-}
-
-// Cut disconnects a running node from the network.
-func (c *Cluster) Cut(name string) error { return c.setCut(name, true) }
-
-// Heal reconnects a node to the network.
-func (c *Cluster) Heal(name string) error { return c.setCut(name, false) }
-
-func (c *Cluster) setCut(name string, cut bool) error {
-	m, err := c.Member(name)
-	if err != nil {
-		return err
-	}
-	return m.setCut(cut)
 }
 
 // Replace terminates a node, removes it from the Raft configuration, and boots a new one under its name, with an empty disk, another firmware

@@ -1,5 +1,5 @@
 // Package imagelab boots images and proves what they do. An [Authority] issues what a node gets at boot, a [Node] is a virtual machine
-// (package vm) with those credentials, [Prove] boots an image, waits for the node's own verdict and shuts it down, and a [Cluster] is several
+// (package qemu) with those credentials, [Prove] boots an image, waits for the node's own verdict and shuts it down, and a [Cluster] is several
 // nodes of one image that join and can be broken.
 //
 // The lab stands outside the guest. It trusts the network, the QEMU monitor and the node's report, never a line on the console, which

@@ -22,20 +22,17 @@ import (
 type Member struct {
 	cluster *Cluster
 	name    string
-	lease   *network.Lease // under the cluster's lock, as is moves
-	moves   int
+	lease   *network.Lease
 	dir     string
 
-	mu       sync.Mutex
-	uuid     string
-	tpm      *qemu.TPM // nil: none
-	disk     *qemu.Disk
-	node     *Node // nil: down
-	report   *report.Document
-	decided  chan struct{}    // closed at the node's first verdict
-	token    reference.Secret // of the transit seal
-	material *Material        // nil: a new certificate at each boot
-	enlarge  bool             // the disk, before the next boot
+	mu      sync.Mutex
+	uuid    string
+	tpm     *qemu.TPM // nil: none
+	disk    *qemu.Disk
+	node    *Node // nil: down
+	report  *report.Document
+	decided chan struct{}    // closed at the node's first verdict
+	token   reference.Secret // of the transit seal
 }
 
 // Name returns the node's name in the lab.
@@ -112,12 +109,6 @@ func (m *Member) start(ctx context.Context) error {
 		}
 		m.disk = disk
 	}
-	if m.enlarge {
-		if err := m.disk.Enlarge(ctx, 4<<30); err != nil {
-			return err
-		}
-		m.enlarge = false
-	}
 	credentials, err := m.credentials(ctx)
 	if err != nil {
 		return err
@@ -156,14 +147,6 @@ func (m *Member) credentials(ctx context.Context) ([]qemu.Credential, error) {
 	credentials, err := c.authority.Credentials(IdentityOf(m.Lease(), c.services, c.Blocks()...))
 	if err != nil {
 		return nil, err
-	}
-	if m.material != nil {
-		own := map[string][]byte{node.CredentialCert: m.material.Cert, node.CredentialKey: m.material.Key, node.CredentialCA: m.material.CA}
-		for i, credential := range credentials {
-			if value, ok := own[credential.Name]; ok {
-				credentials[i].Value = reference.NewSecret(value)
-			}
-		}
 	}
 	if c.operators.CA != nil {
 		credentials = append(credentials, qemu.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(c.operators.CA)})
@@ -227,19 +210,6 @@ func (m *Member) stop(by func(*Node) error) error {
 	defer m.mu.Unlock()
 	if m.node == n {
 		m.node = nil
-	}
-	return nil
-}
-
-func (m *Member) setCut(cut bool) error {
-	n := m.Running()
-	if n == nil {
-		return &DownError{Name: m.name}
-	}
-	if cut {
-		n.Cut()
-	} else {
-		n.Heal()
 	}
 	return nil
 }
