@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 )
 
 // labFault is a command that does one thing to a node.
@@ -34,15 +34,15 @@ func newLabFaultCommands() []*cobra.Command {
 		short: "Boot a node again from its disk",
 		long:  "It waits for the node's verdict. The key holders then unseal the node.",
 	}, {
-		name: "poweroff", action: "Shut down", does: "shuts down a node", do: injectInLab(supervisor.PowerOff),
+		name: "poweroff", action: "Shut down", does: "shuts down a node", do: injectInLab(hypervisor.PowerOff),
 		short: "Press the power button of a node, and wait for its shutdown",
 		long:  "An active node steps down first.",
 	}, {
-		name: "cut", action: "Disconnect", does: "disconnects a node", do: injectInLab(supervisor.Cut),
+		name: "cut", action: "Disconnect", does: "disconnects a node", do: injectInLab(hypervisor.Cut),
 		short: "Disconnect a node from the network",
 		long:  `The link stays up, and packets are dropped. "lab heal" or the next boot reconnects the node.`,
 	}, {
-		name: "heal", takesAll: true, action: "Reconnect", does: "reconnects a node", do: injectInLab(supervisor.Heal),
+		name: "heal", takesAll: true, action: "Reconnect", does: "reconnects a node", do: injectInLab(hypervisor.Heal),
 		short: "Reconnect a node to the network, or all nodes",
 	}, {
 		name: "replace", does: "destroys and replaces a node", do: replaceInLab,
@@ -111,7 +111,7 @@ func killInLab(c *cobra.Command, l lab.Lab, node string) error {
 	return nil
 }
 
-func injectInLab(verb supervisor.Verb) func(*cobra.Command, lab.Lab, string) error {
+func injectInLab(verb hypervisor.Verb) func(*cobra.Command, lab.Lab, string) error {
 	return func(c *cobra.Command, l lab.Lab, node string) error { return l.Inject(c.Context(), verb, node) }
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 )
 
@@ -78,15 +77,15 @@ func (driver) Tidy(vm.Machine) error { return nil }
 
 func (d driver) Console(m vm.Machine) string { return d.lab.Console(m.Label) }
 
-func place(m vm.Machine) (supervisor.Machine, error) {
+func place(m vm.Machine) (hypervisor.Machine, error) {
 	address, err := netip.ParseAddr(m.Address)
 	if err != nil || !network.Machines.Contains(address) {
-		return supervisor.Machine{}, hints.With(fmt.Errorf("%s is not an address of the lab's machines", m.Address),
+		return hypervisor.Machine{}, hints.With(fmt.Errorf("%s is not an address of the lab's machines", m.Address),
 			"choose one in "+network.Machines.String())
 	}
 	mac, err := net.ParseMAC(m.MAC)
 	if err != nil {
-		return supervisor.Machine{}, err
+		return hypervisor.Machine{}, err
 	}
-	return supervisor.Machine{Name: m.Label, Address: address, MAC: network.MAC(mac)}, nil
+	return hypervisor.Machine{Name: m.Label, Address: address, MAC: network.MAC(mac)}, nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // discovery gives Prometheus the entrances on this computer's loopback, which only the running lab knows.
@@ -22,8 +21,8 @@ func (s provider) Facts() derived.Facts {
 }
 
 // routes returns what other programs need to reach.
-func (s provider) routes() supervisor.Routes {
-	routes := supervisor.Routes{AgentPort: imagelab.PortTelemetry, Names: map[netip.Addr]string{}}
+func (s provider) routes() hypervisor.Routes {
+	routes := hypervisor.Routes{AgentPort: imagelab.PortTelemetry, Names: map[netip.Addr]string{}}
 	for _, m := range s.Written.Machines {
 		address := netip.MustParseAddr(m.Address) // Opening the lab has checked it.
 		routes.Machines = append(routes.Machines, address)

@@ -3,6 +3,7 @@ package lab
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,8 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 )
 
@@ -30,7 +30,7 @@ func (l Lab) Kill(ctx context.Context, name string) error {
 }
 
 // Inject applies Cut, Heal or PowerOff to a running machine. Heal needs no name.
-func (l Lab) Inject(ctx context.Context, verb supervisor.Verb, name string) error {
+func (l Lab) Inject(ctx context.Context, verb hypervisor.Verb, name string) error {
 	power, err := l.machines.Status(ctx)
 	if err != nil {
 		return err
@@ -38,14 +38,14 @@ func (l Lab) Inject(ctx context.Context, verb supervisor.Verb, name string) erro
 	if len(power.On) == 0 {
 		return hints.With(fmt.Errorf("the lab of %s is off", l.dir), l.dir.Command("up")+" switches it on")
 	}
-	request := supervisor.Request{Verb: verb}
+	request := hypervisor.Request{Verb: verb}
 	if name != "" {
 		m, err := l.Find(name)
 		if err != nil {
 			return err
 		}
 		if !slices.Contains(power.On, m.Label) {
-			return &imagelab.DownError{Name: name}
+			return errors.New(name + " is not running")
 		}
 		request.Node = m.Label
 	}

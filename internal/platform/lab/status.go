@@ -9,8 +9,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 )
 
@@ -51,7 +51,7 @@ func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)
 	return s, nil
 }
 
-func stateOf(m vm.Machine, n clusterdir.Node, power supervisor.Power) string {
+func stateOf(m vm.Machine, n clusterdir.Node, power hypervisor.Power) string {
 	switch {
 	case !slices.Contains(power.On, m.Label):
 		return imagelab.StateOff

@@ -5,14 +5,13 @@ import (
 	"io"
 
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // Container returns the container with a name, which need not exist.
 func (l Lab) Container(name string) container.Machine { return container.Machine(l.path(name)) }
 
 // bootContainer gives each boot a new network namespace, so that neither addresses nor firewall rules outlast it.
-func (s *server) bootContainer(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
+func (s *server) bootContainer(ctx context.Context, m Machine, console io.Writer) (*boot, error) {
 	lease, err := s.network.Lease(m.Name, 0)
 	if err != nil {
 		return nil, err

@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // This file keeps the ports of this computer's loopback that lead to the machines.
@@ -23,8 +22,8 @@ const TargetsFile = "targets.yml"
 
 // entrances are those that are open.
 type entrances struct {
-	of        supervisor.Routes
-	addresses map[string]string // as in [supervisor.Power]
+	of        Routes
+	addresses map[string]string // as in [Power]
 	stops     []func()
 }
 
@@ -36,7 +35,7 @@ func (e *entrances) close() {
 }
 
 // openEntrances returns the addresses of the entrances. Routes that are not zero replace the earlier ones.
-func (s *server) openEntrances(routes supervisor.Routes) (map[string]string, error) {
+func (s *server) openEntrances(routes Routes) (map[string]string, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if len(routes.Machines) == 0 || reflect.DeepEqual(routes, s.entrances.of) {
@@ -67,7 +66,7 @@ func (s *server) openEntrances(routes supervisor.Routes) (map[string]string, err
 }
 
 // dialers returns those of the entrances, by their names.
-func (s *server) dialers(routes supervisor.Routes) map[string]network.Dialer {
+func (s *server) dialers(routes Routes) map[string]network.Dialer {
 	all := map[string]network.Dialer{}
 	machines := func() []netip.Addr { return routes.Machines }
 	for _, port := range routes.ServerPorts {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -15,7 +14,7 @@ func TestEntrancesAreOnTheLoopbackAndKeepTheirPorts(t *testing.T) {
 	l := Lab(t.TempDir())
 	run := func(machines ...netip.Addr) map[string]string {
 		_, ended := serve(t, l)
-		routes := supervisor.Routes{Machines: machines, Names: map[netip.Addr]string{machines[0]: "prod-1"}, AgentPort: 9810, ServerPorts: []uint16{8200}}
+		routes := Routes{Machines: machines, Names: map[netip.Addr]string{machines[0]: "prod-1"}, AgentPort: 9810, ServerPorts: []uint16{8200}}
 		opened := must.Get(l.Enter(t.Context(), routes)).Entrances
 		if later := must.Get(l.Status(t.Context())).Entrances; !maps.Equal(later, opened) {
 			t.Errorf("got %v, and then %v", opened, later)

@@ -2,6 +2,7 @@ package hypervisor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,9 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
-// This file implements [supervisor.Machines].
-
-func (s *server) Names() []string {
+func (s *server) names() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Sorted(maps.Keys(s.machines))
@@ -23,17 +22,16 @@ func (s *server) running(name string) (*power, error) {
 	defer s.mu.Unlock()
 	p := s.machines[name]
 	if p == nil || !p.isOn() {
-		return nil, &imagelab.DownError{Name: name}
+		return nil, errors.New(name + " is not running")
 	}
 	return p, nil
 }
 
-// Kill accepts a machine that is off, so that its destruction can be repeated.
-func (s *server) Kill(name string) error {
+// kill accepts a machine that is off, so that its destruction can be repeated.
+func (s *server) kill(name string) {
 	if p, err := s.running(name); err == nil {
 		p.cut()
 	}
-	return nil
 }
 
 func (s *server) killAll() {
@@ -44,7 +42,7 @@ func (s *server) killAll() {
 	}
 }
 
-func (s *server) PowerOff(ctx context.Context, name string) error {
+func (s *server) powerOff(ctx context.Context, name string) error {
 	p, err := s.running(name)
 	if err != nil {
 		return err
@@ -62,9 +60,16 @@ func (s *server) PowerOff(ctx context.Context, name string) error {
 	}
 }
 
-func (s *server) Cut(name string) error { return s.withCable(name, cable.Cut) }
-
-func (s *server) Heal(name string) error { return s.withCable(name, cable.Heal) }
+// heal reconnects one machine, or all that are on.
+func (s *server) heal(name string) error {
+	if name != "" {
+		return s.withCable(name, cable.Heal)
+	}
+	for _, name := range s.names() {
+		_ = s.withCable(name, cable.Heal) // The machine may be off.
+	}
+	return nil
+}
 
 func (s *server) withCable(name string, do func(cable)) error {
 	p, err := s.running(name)

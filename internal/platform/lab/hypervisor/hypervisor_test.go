@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -64,7 +63,7 @@ func TestLabEndsWhenItsDirectoryIsDeleted(t *testing.T) {
 
 func TestFailedStartNamesTheLog(t *testing.T) {
 	l := Lab(t.TempDir())
-	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, (*exec.Cmd).Start, "false"); err == nil || !strings.Contains(hints.Render(err), l.path(supervisor.LogName)) {
+	if err := l.SwitchOn(t.Context(), Machine{}, (*exec.Cmd).Start, "false"); err == nil || !strings.Contains(hints.Render(err), l.path(logFile)) {
 		t.Errorf("the error is %v", err)
 	}
 }
@@ -121,12 +120,12 @@ func TestRestartsAreCountedUntilThePowerIsCut(t *testing.T) {
 }
 
 // withQEMU returns a lab with one machine, for which a script stands in.
-func withQEMU(t *testing.T, script string) (Lab, supervisor.Machine) {
+func withQEMU(t *testing.T, script string) (Lab, Machine) {
 	bin := t.TempDir()
 	must.NoError(t, os.WriteFile(filepath.Join(bin, "qemu-system-x86_64"), []byte(script), 0o755))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	l := Lab(t.TempDir())
-	m := supervisor.Machine{Name: "a", Address: netip.MustParseAddr("10.0.2.65")}
+	m := Machine{Name: "a", Address: netip.MustParseAddr("10.0.2.65")}
 	must.NoError(t, os.MkdirAll(l.path(m.Name, tpmDir), 0o700))
 	return l, m
 }
@@ -147,19 +146,19 @@ echo '{"event": "SHUTDOWN", "data": {"guest": true, "reason": "guest-shutdown"}}
 func TestVirtualMachineIsCutHealedAndShutDown(t *testing.T) {
 	l, m := withQEMU(t, obedientQEMU)
 	_, ended := serve(t, l)
-	after := func(verb supervisor.Verb, node string) supervisor.Power {
-		must.Get(l.Send(t.Context(), supervisor.Request{Verb: verb, Node: node}))
+	after := func(verb Verb, node string) Power {
+		must.Get(l.Send(t.Context(), Request{Verb: verb, Node: node}))
 		return must.Get(l.Status(t.Context()))
 	}
 	for _, m.WithoutSeed = range []bool{true, false} {
 		must.NoError(t, l.SwitchOn(t.Context(), m, nil))
-		if status := after(supervisor.Cut, m.Name); len(status.Cut) != 1 {
+		if status := after(Cut, m.Name); len(status.Cut) != 1 {
 			t.Errorf("after cut: %+v", status)
 		}
-		if status := after(supervisor.Heal, ""); len(status.Cut) != 0 || len(status.On) != 1 {
+		if status := after(Heal, ""); len(status.Cut) != 0 || len(status.On) != 1 {
 			t.Errorf("after heal: %+v", status)
 		}
-		if status := after(supervisor.PowerOff, m.Name); len(status.On) != 0 {
+		if status := after(PowerOff, m.Name); len(status.On) != 0 {
 			t.Errorf("after poweroff: %+v", status)
 		}
 		arguments := string(must.Get(os.ReadFile(l.Console(m.Name))))
@@ -167,7 +166,7 @@ func TestVirtualMachineIsCutHealedAndShutDown(t *testing.T) {
 			t.Errorf("%+v has the arguments %s", m, arguments)
 		}
 	}
-	if _, err := l.Send(t.Context(), supervisor.Request{Verb: supervisor.Cut, Node: m.Name}); err == nil {
+	if _, err := l.Send(t.Context(), Request{Verb: Cut, Node: m.Name}); err == nil {
 		t.Error("a machine that is off was disconnected")
 	}
 	must.NoError(t, l.Stop(t.Context()))

@@ -1,7 +1,8 @@
 // Package hypervisor keeps machines in a directory, and runs them without privileges. A machine is a container, or a QEMU
 // machine with Secure Boot and a TPM.
 //
-// The machines run in the background process of package supervisor. They lose their power when it ends, and keep their files.
+// The machines run in a background process, the supervisor. They lose their power when it ends, and keep their files. Commands
+// connect to its socket in the directory. Each connection carries one [Request], and its [Reply].
 package hypervisor
 
 import (
@@ -18,9 +19,11 @@ import (
 
 // The files of a lab, and those in the directory of each machine.
 const (
-	lockFile = "lock"
-	portFile = "proxy-port"
-	rootsDir = "roots"
+	lockFile   = "lock"
+	portFile   = "proxy-port"
+	socketFile = "control"
+	logFile    = "lab.log"
+	rootsDir   = "roots"
 	// entrancePrefix begins the name of the file with the port of an entrance.
 	entrancePrefix = "port-to-"
 

@@ -6,8 +6,6 @@ import (
 	"io"
 	"os"
 	"sync/atomic"
-
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // power lasts from the start of a machine until it is off, through its reboots.
@@ -32,7 +30,7 @@ func (p *power) cut() {
 	<-p.off
 }
 
-func (s *server) switchOn(ctx context.Context, m supervisor.Machine) error {
+func (s *server) switchOn(ctx context.Context, m Machine) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p := s.machines[m.Name]; p != nil && p.isOn() {
@@ -78,7 +76,7 @@ type cable interface {
 	IsCut() bool
 }
 
-func (s *server) boot(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
+func (s *server) boot(ctx context.Context, m Machine, console io.Writer) (*boot, error) {
 	isContainer, err := s.lab.Container(m.Name).Exists()
 	if err != nil {
 		return nil, err

@@ -19,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // The files in the directory of a virtual machine.
@@ -137,7 +136,7 @@ func (s *server) config(name string, console io.Writer) qemu.Config {
 }
 
 // bootQEMU starts a QEMU that exits when its guest resets.
-func (s *server) bootQEMU(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
+func (s *server) bootQEMU(ctx context.Context, m Machine, console io.Writer) (*boot, error) {
 	config := s.config(m.Name, console)
 	config.Alone = m.Alone
 	config.Disk.FindBlockSize(ctx)

@@ -11,10 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
 	"github.com/strongroom/strongroom/internal/platform/lab/drill"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
-	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
-// server implements [supervisor.Backend].
+// server is the supervisor. Its requests may overlap.
 type server struct {
 	lab     Lab
 	log     *slog.Logger
@@ -22,6 +21,7 @@ type server struct {
 	roots   *container.Roots
 	proxy   string
 	drills  *drill.Application
+	stop    context.CancelFunc // ends the lab
 
 	mu       sync.Mutex
 	machines map[string]*power
@@ -52,13 +52,13 @@ func (l Lab) Serve(ctx context.Context, log *slog.Logger, isExposed func(port ui
 	defer s.killAll()
 	s.drills = drill.NewApplication()
 	defer s.drills.Close()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, s.stop = context.WithCancel(ctx)
+	defer s.stop()
 	go func() {
 		awaitDeletion(ctx, lock)
-		cancel()
+		s.stop()
 	}()
-	return supervisor.Run(ctx, string(l), s)
+	return s.answer(ctx)
 }
 
 // awaitDeletion also returns when the file has been moved, because the machines could not reboot then.
@@ -79,26 +79,9 @@ func (s *server) startProxy() error {
 	})
 }
 
-func (s *server) Handle(ctx context.Context, r supervisor.Request) (reply supervisor.Reply, err error) {
-	switch r.Verb {
-	case supervisor.Status:
-		reply.Status = new(s.status())
-		reply.Status.Entrances, err = s.openEntrances(r.Routes)
-	case supervisor.Start:
-		err = s.switchOn(ctx, r.Machine)
-	case supervisor.LoadDrill:
-		reply.Drill, err = s.drills.LoadDrill(ctx)
-	case supervisor.SaveDrill:
-		err = s.drills.SaveDrill(ctx, r.Drill)
-	default:
-		err = supervisor.Unsupported(r.Verb)
-	}
-	return reply, err
-}
-
-func (s *server) status() supervisor.Power {
-	status := supervisor.Power{Proxy: s.proxy, Restarts: map[string]int{}}
-	for _, name := range s.Names() {
+func (s *server) status() Power {
+	status := Power{Proxy: s.proxy, Restarts: map[string]int{}}
+	for _, name := range s.names() {
 		p, err := s.running(name)
 		if err != nil {
 			continue

@@ -1,4 +1,4 @@
-package supervisor
+package hypervisor
 
 import (
 	"errors"
@@ -10,14 +10,8 @@ import (
 	"syscall"
 )
 
-const (
-	socketName = "control"
-	// LogName is the log of the supervisor, in the state directory.
-	LogName = "lab.log"
-)
-
-// ErrNoLab means that the supervisor does not run.
-var ErrNoLab = errors.New("no lab is up")
+// errNoLab means that the supervisor does not run.
+var errNoLab = errors.New("no lab is up")
 
 // listen creates the control socket. The path of a socket is limited to 107 bytes, so it is bound relative to the directory's descriptor.
 func listen(stateDir string) (net.Listener, error) {
@@ -29,7 +23,7 @@ func listen(stateDir string) (net.Listener, error) {
 	if err := dir.Chmod(0o700); err != nil { // Nothing else keeps other users from the socket.
 		return nil, err
 	}
-	if err := os.RemoveAll(filepath.Join(stateDir, socketName)); err != nil {
+	if err := os.RemoveAll(filepath.Join(stateDir, socketFile)); err != nil {
 		return nil, err
 	}
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: socketPath(dir)})
@@ -41,14 +35,14 @@ func listen(stateDir string) (net.Listener, error) {
 }
 
 func socketPath(dir *os.File) string {
-	return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), socketName)
+	return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), socketFile)
 }
 
 // dial connects to the supervisor of a state directory.
 func dial(dir string) (net.Conn, error) {
 	folder, err := os.Open(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, ErrNoLab
+		return nil, errNoLab
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the lab's state directory: %w", err)
@@ -56,7 +50,7 @@ func dial(dir string) (net.Conn, error) {
 	defer folder.Close()
 	conn, err := net.Dial("unix", socketPath(folder))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, ErrNoLab
+		return nil, errNoLab
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect to the lab: %w", err)

@@ -1,4 +1,4 @@
-package supervisor
+package hypervisor
 
 import (
 	"net/netip"
@@ -65,7 +65,6 @@ type Power struct {
 
 // Reply is one line of JSON from the supervisor.
 type Reply struct {
-	Done   bool         `json:"done,omitempty"`
 	Error  string       `json:"error,omitempty"`
 	Status *Power       `json:"status,omitempty"`
 	Drill  drill.Record `json:"drill,omitzero"`
