@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/platform/lab"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // labPlatforms are the platforms that need Linux.
@@ -82,7 +81,7 @@ func writeLabStatus(c *cobra.Command, l lab.Lab, format string) error {
 		sayTo(c.OutOrStdout())("The lab is off. To switch it on, run: " + clusterOf(c).dir.Command("up"))
 		return nil
 	}
-	return imagelab.WriteStatus(c.OutOrStdout(), status)
+	return lab.WriteStatus(c.OutOrStdout(), status)
 }
 
 func newLabEnvCommand() *cobra.Command {

@@ -10,7 +10,7 @@
 //   - nstest enters Linux namespaces.
 //   - tooltest provides the pinned programs of other projects.
 //
-// The other packages provide larger surroundings (world, stockdebian, operatortest), run particular programs (moto,
-// promtest, terraform), read the manual (docstest) or the source (sourcetest), or organize the suites
+// The other packages provide larger surroundings (world, stockdebian, vmcluster, operatortest), run particular programs
+// (moto, promtest, terraform), read the manual (docstest) or the source (sourcetest), or organize the suites
 // (benchtest, platformtest, testsuite, vmlimit).
 package testkit

@@ -31,6 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const firstStartSink = "strongroom.bootstrap.sink-1"
@@ -47,8 +48,8 @@ func TestBootstrap(t *testing.T) {
 		holders[name] = holder
 	}
 	var sinkToken string
-	c := newCluster(t, imagelab.ClusterOptions{
-		Nodes: 2, Seal: imagelab.SealTransit,
+	c := newCluster(t, vmcluster.ClusterOptions{
+		Nodes: 2, Seal: vmcluster.SealTransit,
 		Blocks: []string{fmt.Sprintf("snapshot {\n  recipients = [%q]\n  sink \"file\" {}\n}\n", holders["backup"].Recipient())},
 		Prepare: func(name string, given []qemu.Credential) ([]qemu.Credential, error) {
 			if name != "node-1" {
@@ -214,7 +215,7 @@ func delivered(t *testing.T, ctx context.Context, other *imagelab.Transit, name 
 }
 
 // anonymous is a client of the first node without a token; with a name, it has a client certificate.
-func anonymous(t *testing.T, c *imagelab.Cluster, name string) *vault.Client {
+func anonymous(t *testing.T, c *vmcluster.Cluster, name string) *vault.Client {
 	t.Helper()
 	trust := c.Authority().ClientTLS()
 	if name != "" {
@@ -236,7 +237,7 @@ func anonymous(t *testing.T, c *imagelab.Cluster, name string) *vault.Client {
 }
 
 // awaitReady waits until the agent of every node reports that it has joined, and the first start is over: its last step is a snapshot.
-func awaitReady(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
+func awaitReady(t *testing.T, ctx context.Context, c *vmcluster.Cluster) {
 	t.Helper()
 	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		for _, m := range c.Members() {
@@ -244,7 +245,7 @@ func awaitReady(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
 			if err != nil {
 				return err
 			}
-			if state := imagelab.StateSet(metrics, "hostcheck_join_state"); state != "ready" {
+			if state := vmcluster.StateSet(metrics, "hostcheck_join_state"); state != "ready" {
 				return fmt.Errorf("%s: join state %q", m.Name(), state)
 			}
 			if m.Name() == "node-1" && !bytes.Contains(metrics, []byte("hostcheck_snapshot_verified_timestamp_seconds{")) {
@@ -262,7 +263,7 @@ func awaitReady(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
 func awaitVoters(t *testing.T, ctx context.Context, client *vault.Client, want int) {
 	t.Helper()
 	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
-		peers, err := imagelab.ReadPeers(ctx, client)
+		peers, err := vmcluster.ReadPeers(ctx, client)
 		if err != nil {
 			return err
 		}

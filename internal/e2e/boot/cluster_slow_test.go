@@ -11,8 +11,8 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 var allThree = []string{"node-1", "node-2", "node-3"}
@@ -47,7 +47,7 @@ func TestClusterOfThree(t *testing.T) {
 }
 
 // writeUntil writes one entry after the other, to any node that accepts it, and returns those that were acknowledged.
-func writeUntil(ctx context.Context, c *imagelab.Cluster) (acknowledged []int) {
+func writeUntil(ctx context.Context, c *vmcluster.Cluster) (acknowledged []int) {
 	for i := 0; ctx.Err() == nil; i++ {
 		if c.AnyNode(ctx, func(ctx context.Context, client *vault.Client) error {
 			_, err := client.Logical().WriteWithContext(ctx, fmt.Sprintf("writes/%d", i), map[string]any{"value": i})
@@ -60,7 +60,7 @@ func writeUntil(ctx context.Context, c *imagelab.Cluster) (acknowledged []int) {
 }
 
 // findLeader queries every node for whether it is the leader. What a follower reports may be as old as the last heartbeat.
-func findLeader(ctx context.Context, c *imagelab.Cluster) (string, error) {
+func findLeader(ctx context.Context, c *vmcluster.Cluster) (string, error) {
 	for _, m := range c.Members() {
 		client, err := c.Client(m.Name())
 		if err != nil {
@@ -76,7 +76,7 @@ func findLeader(ctx context.Context, c *imagelab.Cluster) (string, error) {
 	return "", errors.New("nobody leads")
 }
 
-func leaderOf(t *testing.T, ctx context.Context, c *imagelab.Cluster) string {
+func leaderOf(t *testing.T, ctx context.Context, c *vmcluster.Cluster) string {
 	t.Helper()
 	name, err := findLeader(ctx, c)
 	if err != nil {

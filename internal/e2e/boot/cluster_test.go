@@ -13,14 +13,15 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 const clusterTimeout = 35 * time.Minute // Four emulated nodes on two slow cores have needed 24 minutes to form a cluster.
 
 // newCluster prepares a cluster that ends with the test. It takes the place of every machine that the tests may run at once.
-func newCluster(t testing.TB, o imagelab.ClusterOptions) *imagelab.Cluster {
+func newCluster(t testing.TB, o vmcluster.ClusterOptions) *vmcluster.Cluster {
 	t.Helper()
 	slot(t, vmlimit.Count()) // first of all: a machine of another package that came before would keep it waiting
 	if o.Image == "" {
@@ -28,13 +29,13 @@ func newCluster(t testing.TB, o imagelab.ClusterOptions) *imagelab.Cluster {
 	}
 	o.Dir = t.TempDir()
 	o.Log = testLog()
-	if o.Seal == imagelab.SealTransit {
+	if o.Seal == vmcluster.SealTransit {
 		var err error
 		if o.VaultBinary, err = serverBinary(vaultProduct(t), runtime.GOARCH); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c, err := imagelab.NewCluster(context.Background(), o)
+	c, err := vmcluster.NewCluster(context.Background(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,11 +51,11 @@ func newCluster(t testing.TB, o imagelab.ClusterOptions) *imagelab.Cluster {
 }
 
 // logCluster shows what a failed test has left.
-func logCluster(t testing.TB, c *imagelab.Cluster) {
+func logCluster(t testing.TB, c *vmcluster.Cluster) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	var table bytes.Buffer
-	imagelab.WriteStatus(&table, c.Status(ctx))
+	lab.WriteStatus(&table, c.Status(ctx))
 	t.Logf("the lab:\n%s", table.String())
 	for _, m := range c.Members() {
 		if n := m.Running(); n != nil && !n.IsCut() {
@@ -66,7 +67,7 @@ func logCluster(t testing.TB, c *imagelab.Cluster) {
 	}
 }
 
-func bringUp(t *testing.T, c *imagelab.Cluster) context.Context {
+func bringUp(t *testing.T, c *vmcluster.Cluster) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
 	t.Cleanup(cancel)
@@ -78,7 +79,7 @@ func bringUp(t *testing.T, c *imagelab.Cluster) context.Context {
 	return ctx
 }
 
-func clientOf(t *testing.T, c *imagelab.Cluster, name string) *vault.Client {
+func clientOf(t *testing.T, c *vmcluster.Cluster, name string) *vault.Client {
 	t.Helper()
 	client, err := c.Client(name)
 	if err != nil {
@@ -88,15 +89,15 @@ func clientOf(t *testing.T, c *imagelab.Cluster, name string) *vault.Client {
 }
 
 // requireReady waits until these nodes say of themselves that they are members.
-func requireReady(t *testing.T, ctx context.Context, c *imagelab.Cluster, names ...string) imagelab.Status {
+func requireReady(t *testing.T, ctx context.Context, c *vmcluster.Cluster, names ...string) lab.Status {
 	t.Helper()
-	var status imagelab.Status
+	var status lab.Status
 	for deadline := time.Now().Add(5 * time.Minute); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(clusterPollInterval) {
 		status = c.Status(ctx)
 		ready := true
 		for _, n := range status.Nodes {
 			member := n.Role == "leader" || n.Role == "follower"
-			ready = ready && (!slices.Contains(names, n.Name) || n.Join == "ready" && n.State == imagelab.StateRunning && member)
+			ready = ready && (!slices.Contains(names, n.Name) || n.Join == "ready" && n.State == lab.StateRunning && member)
 		}
 		if ready {
 			return status
@@ -110,7 +111,7 @@ func requireReady(t *testing.T, ctx context.Context, c *imagelab.Cluster, names 
 }
 
 // requirePeers wants these nodes in the Raft configuration, each once, as voters, and nobody else.
-func requirePeers(t *testing.T, ctx context.Context, c *imagelab.Cluster, names ...string) {
+func requirePeers(t *testing.T, ctx context.Context, c *vmcluster.Cluster, names ...string) {
 	t.Helper()
 	peers, err := c.Peers(ctx)
 	if err != nil {

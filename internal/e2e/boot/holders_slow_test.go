@@ -20,9 +20,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const sharesOnTheNode = `bootstrap {
@@ -47,7 +47,7 @@ const sharesOnTheNode = `bootstrap {
 func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 	alice := must.Get(age.GenerateX25519Identity())
 	bob := must.Get(age.GenerateX25519Identity())
-	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
+	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
 		Blocks: []string{fmt.Sprintf(sharesOnTheNode, alice.Recipient(), bob.Recipient())}})
 	ctx := t.Context()
 	must.NoError(t, c.Start(ctx, "node-1"))

@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // TestUpgradeInPlace follows one machine with Secure Boot and TPM-bound data through three upgrades that fall back, one
@@ -194,7 +195,7 @@ func newSlotMachine(t *testing.T, dir string) *slotMachine {
 			Disk:    newDisk(t, withSeed(t, filepath.Join(dir, "disk.raw"), access.Operators.CA)),
 			Network: cable, UUID: qemu.NewUUID(), TPM: tpm, SecureBoot: enrolled(t, dir),
 		},
-		Blocks: []string{imagelab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())},
+		Blocks: []string{vmcluster.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())},
 	}}
 }
 

@@ -13,21 +13,21 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // proveCluster initialises the first member with a transit seal, whose Vault is outside. The other members must join unattended.
 // The nodes in unfit come after the members. They boot the given disks, and must stay outside.
-func proveCluster(t *testing.T, members []string, unfit map[string]string) (context.Context, *imagelab.Cluster) {
+func proveCluster(t *testing.T, members []string, unfit map[string]string) (context.Context, *vmcluster.Cluster) {
 	t.Helper()
 	const statsPort = 8125
 	first, last := members[0], members[len(members)-1]
-	c := newCluster(t, imagelab.ClusterOptions{
-		Image: withChosenServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: imagelab.SealTransit, Operator: true,
+	c := newCluster(t, vmcluster.ClusterOptions{
+		Image: withChosenServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: vmcluster.SealTransit, Operator: true,
 		Blocks: []string{fmt.Sprintf("telemetry {\n  statsd_address = \"%s:%d\"\n}\n", network.Host, statsPort)},
 		Prepare: func(name string, credentials []qemu.Credential) ([]qemu.Credential, error) {
 			if name == last { // The test can read from it only if its agent opens the firewall after the join.

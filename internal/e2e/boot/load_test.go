@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const (
@@ -44,7 +45,7 @@ func underLoad(t *testing.T, node *imagelab.Node) {
 	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
 	defer cancel()
 	client := unsealed(t, ctx, node)
-	if err := imagelab.EnableAudit(ctx, client); err != nil {
+	if err := vmcluster.EnableAudit(ctx, client); err != nil {
 		t.Fatal(err)
 	}
 	if err := client.Sys().MountWithContext(ctx, "load", &vault.MountInput{Type: "kv", Options: map[string]string{"version": "2"}}); err != nil {
@@ -134,7 +135,7 @@ func vaultOf(t testing.TB, n *imagelab.Node) *vault.Client {
 
 func awaitActive(t *testing.T, ctx context.Context, client *vault.Client) {
 	t.Helper()
-	if err := imagelab.AwaitLeadership(ctx, client); err != nil {
+	if err := vmcluster.AwaitLeadership(ctx, client); err != nil {
 		t.Fatalf("the unsealed server does not become active: %v", err)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const (
@@ -107,8 +108,8 @@ func becomeCluster(t *testing.T, node *imagelab.Node) (key, token string) {
 	must.NoError(t, err)
 	awaitActive(t, ctx, client)
 	sys := client.Sys()
-	must.NoError(t, imagelab.EnableAudit(ctx, client))
-	must.NoError(t, imagelab.ConfigureAutopilot(ctx, client, true, 3))
+	must.NoError(t, vmcluster.EnableAudit(ctx, client))
+	must.NoError(t, vmcluster.ConfigureAutopilot(ctx, client, true, 3))
 	must.NoError(t, sys.EnableAuthWithOptionsWithContext(ctx, "userpass", &vault.EnableAuthOptions{Type: "userpass"}))
 	must.NoError(t, sys.PutPolicyWithContext(ctx, "strongroom-agent", bootstrap.AgentPolicy))
 	secret, err := client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{

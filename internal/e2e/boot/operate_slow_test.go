@@ -21,13 +21,14 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // TestBootOperations runs each operation once on one node, so that every sandbox and AppArmor profile is seen to allow it.
 func TestBootOperations(t *testing.T) {
-	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Seal: imagelab.SealTransit, Operator: true, Blocks: []string{`snapshot {
+	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Seal: vmcluster.SealTransit, Operator: true, Blocks: []string{`snapshot {
   recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
-  role       = "` + imagelab.AgentRole + `"
+  role       = "` + vmcluster.AgentRole + `"
   sink "file" {}
 }
 `}})

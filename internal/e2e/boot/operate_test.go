@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // admin operates the nodes of a cluster with [ClusterOptions.Operator].
@@ -69,7 +70,7 @@ func startOperated(t *testing.T, config qemu.Config) (*imagelab.Node, *nodeclien
 	segment, lease := newSegment(t)
 	access := newAccess(t, segment, lease)
 	config.Network = segment
-	files := seedFiles(must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock()))))
+	files := seedFiles(must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, vmcluster.OperatorBlock()))))
 	files[node.CredentialOperatorCA] = access.Operators.CA
 	config.SeedCD = writeSeed(t, files, seedKey)
 	return startAs(t, access.Authority, config), adminWith(t, access).nodes[0]

@@ -17,14 +17,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // requireScraped has a real Prometheus scrape the nodes, and requires that it has each one's verdict: fail for nodes that are not members, pass for the others.
-func requireScraped(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
+func requireScraped(t *testing.T, ctx context.Context, c *vmcluster.Cluster) {
 	t.Helper()
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
@@ -87,7 +87,7 @@ func verdictsOf(address string) map[string]string {
 }
 
 // requireCleanMetrics gives the pages of every node to promtool.
-func requireCleanMetrics(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
+func requireCleanMetrics(t *testing.T, ctx context.Context, c *vmcluster.Cluster) {
 	t.Helper()
 	program, err := exec.LookPath("promtool")
 	if err != nil {

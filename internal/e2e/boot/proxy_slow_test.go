@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const proxyPort = 3128 // on network.Host
@@ -77,7 +78,7 @@ func requireUnsealsItself(t *testing.T, n *imagelab.Node) {
 	}
 	eventually.Succeeds(t, "the server unseals itself", installTimeout, func() error {
 		status, err := sys.SealStatusWithContext(t.Context())
-		if err == nil && (status.Sealed || status.Type != imagelab.SealTransit) {
+		if err == nil && (status.Sealed || status.Type != vmcluster.SealTransit) {
 			err = fmt.Errorf("sealed: %t, by %s", status.Sealed, status.Type)
 		}
 		return err

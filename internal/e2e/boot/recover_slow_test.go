@@ -11,11 +11,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
-func adminOf(t *testing.T, c *imagelab.Cluster) admin {
+func adminOf(t *testing.T, c *vmcluster.Cluster) admin {
 	t.Helper()
 	return adminWith(t, c.Access())
 }
@@ -44,7 +44,7 @@ func (a admin) recover(t *testing.T, ctx context.Context, nodes []*nodeclient.No
 
 // loseQuorumAndRecover kills two of three members and recovers the third. One of the two then returns, is kept down,
 // and joins again after a reset.
-func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
+func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *vmcluster.Cluster) {
 	a := adminOf(t, c)
 	for _, name := range []string{"node-1", "node-3"} {
 		requireUndisturbed(t, c.Node(name), "vault")

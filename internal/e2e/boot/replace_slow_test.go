@@ -11,11 +11,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // replaceAndCut replaces a node, kills it as soon as its join has come to a state, and lets it boot again. It must become a
 // member, or refuse and be replaced once more.
-func replaceAndCut(t *testing.T, ctx context.Context, c *imagelab.Cluster, name, state string, all []string) {
+func replaceAndCut(t *testing.T, ctx context.Context, c *vmcluster.Cluster, name, state string, all []string) {
 	t.Helper()
 	r := replaceUntil(t, ctx, c, name, state)
 	if err := c.Kill(name); err != nil {
@@ -31,14 +32,14 @@ func replaceAndCut(t *testing.T, ctx context.Context, c *imagelab.Cluster, name,
 
 // replacement is a node in whose place a fresh one joins.
 type replacement struct {
-	m      *imagelab.Member
+	m      *vmcluster.Member
 	old    string // the node id of the one before
 	booted chan error
 	stop   context.CancelFunc
 }
 
 // replaceUntil replaces a node until the fresh one's join has come to a state, or beyond it.
-func replaceUntil(t *testing.T, ctx context.Context, c *imagelab.Cluster, name, state string) replacement {
+func replaceUntil(t *testing.T, ctx context.Context, c *vmcluster.Cluster, name, state string) replacement {
 	t.Helper()
 	m, err := c.Member(name)
 	if err != nil {
@@ -60,7 +61,7 @@ func replaceUntil(t *testing.T, ctx context.Context, c *imagelab.Cluster, name, 
 
 // requireMember waits until the fresh node is a member under one new id. One that refuses, because the power went while its server
 // wrote, is replaced once more.
-func (r replacement) requireMember(t *testing.T, ctx context.Context, c *imagelab.Cluster, all []string) {
+func (r replacement) requireMember(t *testing.T, ctx context.Context, c *vmcluster.Cluster, all []string) {
 	t.Helper()
 	if torn := awaitMember(t, ctx, c, r.m); torn != "" {
 		t.Logf("it refuses, and is replaced: %s", torn)
@@ -86,7 +87,7 @@ func (r replacement) requireMember(t *testing.T, ctx context.Context, c *imagela
 }
 
 // awaitMember waits until a node's join is ready, or refused for what a power cut may do: then it gives the reason.
-func awaitMember(t *testing.T, ctx context.Context, c *imagelab.Cluster, m *imagelab.Member) (torn string) {
+func awaitMember(t *testing.T, ctx context.Context, c *vmcluster.Cluster, m *vmcluster.Member) (torn string) {
 	t.Helper()
 	said := ""
 	isReady := func() bool { return strings.HasPrefix(said, "ready: ") }
@@ -107,7 +108,7 @@ func awaitMember(t *testing.T, ctx context.Context, c *imagelab.Cluster, m *imag
 }
 
 // sayOf is where a node's join is and what /healthz says of it; empty as long as the node or the cluster is not up.
-func sayOf(ctx context.Context, c *imagelab.Cluster, name string) string {
+func sayOf(ctx context.Context, c *vmcluster.Cluster, name string) string {
 	n := c.Node(name)
 	if n == nil || !c.Keys().Initialised() {
 		return ""
@@ -122,7 +123,7 @@ func sayOf(ctx context.Context, c *imagelab.Cluster, name string) string {
 	if err != nil {
 		return ""
 	}
-	return imagelab.StateSet(metrics, "hostcheck_join_state") + ": " + strings.TrimSpace(string(body))
+	return vmcluster.StateSet(metrics, "hostcheck_join_state") + ": " + strings.TrimSpace(string(body))
 }
 
 // joinOrder are the states that a join passes, in their order.
@@ -130,7 +131,7 @@ var joinOrder = []string{"gate", "api", "local", "find", "none", "prove", "judge
 
 // awaitJoinState waits until the join of a node that replaces another one has come to a state, or beyond it: states are
 // short, and the lab looks from outside.
-func awaitJoinState(t *testing.T, ctx context.Context, m *imagelab.Member, replaced *imagelab.Node, state string) string {
+func awaitJoinState(t *testing.T, ctx context.Context, m *vmcluster.Member, replaced *imagelab.Node, state string) string {
 	t.Helper()
 	for ctx.Err() == nil {
 		if n := m.Running(); n != nil && n != replaced {
@@ -138,7 +139,7 @@ func awaitJoinState(t *testing.T, ctx context.Context, m *imagelab.Member, repla
 			metrics, err := n.Metrics(asking)
 			cancel()
 			if err == nil {
-				if at := imagelab.StateSet(metrics, "hostcheck_join_state"); slices.Index(joinOrder, at) >= slices.Index(joinOrder, state) {
+				if at := vmcluster.StateSet(metrics, "hostcheck_join_state"); slices.Index(joinOrder, at) >= slices.Index(joinOrder, state) {
 					return at
 				}
 			}

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // TestRestoreOnANode restores more than 200 MB into a new cluster of one booted node, with imagebuild. Before that an upload stands still for longer
@@ -35,7 +36,7 @@ func TestRestoreOnANode(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", dir, "github.com/strongroom/strongroom/cmd/imagebuild").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Seal: imagelab.SealTransit})
+	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Seal: vmcluster.SealTransit})
 	const name = "node-1"
 	archive, identity, oldToken := lostCluster(t, c, dir)
 	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Minute)
@@ -76,7 +77,7 @@ func TestRestoreOnANode(t *testing.T) {
 	time.Sleep(45 * time.Second) // the kernel writes the file to the disk
 	must.NoError(t, c.Kill(name))
 	must.NoError(t, c.Start(ctx, name))
-	await("the node is active again", func(ctx context.Context) error { return imagelab.AwaitLeadership(ctx, clientOf(t, c, name)) })
+	await("the node is active again", func(ctx context.Context) error { return vmcluster.AwaitLeadership(ctx, clientOf(t, c, name)) })
 	if taken := empty - freeData(t, ctx, c.Node(name)); taken > 40e6 {
 		t.Errorf("the interrupted upload still takes %.0f bytes", taken)
 	}
@@ -119,7 +120,7 @@ func freeData(t *testing.T, ctx context.Context, n *imagelab.Node) float64 {
 }
 
 // lostCluster runs a server on this machine with the seal of the lab, fills it, and returns its encrypted snapshot and its root token.
-func lostCluster(t *testing.T, c *imagelab.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
+func lostCluster(t *testing.T, c *vmcluster.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
 	ctx := t.Context()
 	sealing, err := c.Transit().Token(ctx)
 	must.NoError(t, err)

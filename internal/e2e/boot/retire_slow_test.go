@@ -13,8 +13,8 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // TestRetireAtShutdown has node.hcl with retire "shutdown". When the active node is powered off during writes, it steps down, removes its peer and marks its data as
@@ -23,8 +23,8 @@ import (
 // The third node boots over the network, and joins those that have booted from their disks.
 func TestRetireAtShutdown(t *testing.T) {
 	dir, bundle := bundleOf(t)
-	c := newCluster(t, imagelab.ClusterOptions{
-		Nodes: 3, Seal: imagelab.SealTransit, PerformanceMultiplier: 3, Blocks: []string{"retire \"shutdown\" {}\n"}, MemoryMiB: 2048,
+	c := newCluster(t, vmcluster.ClusterOptions{
+		Nodes: 3, Seal: vmcluster.SealTransit, PerformanceMultiplier: 3, Blocks: []string{"retire \"shutdown\" {}\n"}, MemoryMiB: 2048,
 		Netboot: map[string]network.Boot{"node-3": {UEFI: "snponly.efi", Script: "http://host.lab/" + netboot.ScriptName}},
 	})
 	serveBundle(t, c.Network(), dir, bundle, debianIPXE(t), nil)
@@ -74,7 +74,7 @@ func TestRetireAtShutdown(t *testing.T) {
 }
 
 // switchOff powers a node off, and requires messages of hostcheck leave on its console.
-func switchOff(t *testing.T, ctx context.Context, c *imagelab.Cluster, name string, want ...string) {
+func switchOff(t *testing.T, ctx context.Context, c *vmcluster.Cluster, name string, want ...string) {
 	t.Helper()
 	m, err := c.Member(name)
 	if err != nil {

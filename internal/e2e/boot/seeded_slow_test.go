@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 func selfUnsealRecipe(name string) recipe {
@@ -55,7 +56,7 @@ func newSeededMachine(t testing.TB, dir string) *seededMachine {
 		image:  must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(dir, measure.FileName))))),
 	}
 	recovery := fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)
-	credentials := must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock(), recovery)))
+	credentials := must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, vmcluster.OperatorBlock(), recovery)))
 	files := map[string][]byte{node.CredentialOperatorCA: access.Operators.CA}
 	maps.Copy(files, seedFiles(credentials))
 	m.config.Extra = []*qemu.Disk{newDisk(t, writeSeed(t, files, seedKey))}
@@ -110,5 +111,5 @@ func awaitLeading(t testing.TB, n *imagelab.Node) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
 	defer cancel()
-	must.NoError(t, imagelab.AwaitLeadership(ctx, vaultOf(t, n)))
+	must.NoError(t, vmcluster.AwaitLeadership(ctx, vaultOf(t, n)))
 }

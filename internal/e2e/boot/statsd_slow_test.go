@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 // stats are the names of the figures that came by StatsD, by the machine that sent them.
@@ -21,7 +21,7 @@ type statsLine struct {
 }
 
 // receiveStats listens on the lab's own host for StatsD.
-func receiveStats(t *testing.T, c *imagelab.Cluster, port uint16) *stats {
+func receiveStats(t *testing.T, c *vmcluster.Cluster, port uint16) *stats {
 	t.Helper()
 	conn, err := c.Network().ListenPacket(netip.AddrPortFrom(network.Host, port))
 	if err != nil {

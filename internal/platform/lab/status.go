@@ -15,31 +15,31 @@ import (
 )
 
 // Status describes the machines and their nodes. It calls observe, which needs a private key, only if a machine is on.
-func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)) (imagelab.Status, error) {
+func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)) (Status, error) {
 	all, err := l.Machines()
 	if err != nil {
-		return imagelab.Status{}, err
+		return Status{}, err
 	}
 	record, err := l.dir.Record()
 	if err != nil {
-		return imagelab.Status{}, err
+		return Status{}, err
 	}
 	power, err := l.machines.Status(ctx)
 	if err != nil {
-		return imagelab.Status{}, err
+		return Status{}, err
 	}
 	var v clusterdir.View
 	if len(power.On) > 0 {
 		v, err = observe()
 		if err != nil {
-			return imagelab.Status{}, err
+			return Status{}, err
 		}
 	}
-	s := imagelab.Status{Seal: record.Seal, Initialised: record.ClusterID != "" || v.Serves(), Nodes: []imagelab.NodeStatus{}}
+	s := Status{Seal: record.Seal, Initialised: record.ClusterID != "" || v.Serves(), Nodes: []NodeStatus{}}
 	s.Healthy, s.FailureTolerance = health(v)
 	for _, m := range all {
 		n := v.NodeAt(m.Address)
-		row := imagelab.NodeStatus{Name: m.Name, State: stateOf(m, n, power), Role: "unknown", Address: m.Address, Console: l.Console(m)}
+		row := NodeStatus{Name: m.Name, State: stateOf(m, n, power), Role: "unknown", Address: m.Address, Console: l.Console(m)}
 		if n.Answers() {
 			s.Image = n.Status.Image.Name + " " + n.Status.Image.Version
 			addNode(&row, n.Status)
@@ -54,16 +54,16 @@ func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)
 func stateOf(m vm.Machine, n clusterdir.Node, power hypervisor.Power) string {
 	switch {
 	case !slices.Contains(power.On, m.Label):
-		return imagelab.StateOff
+		return StateOff
 	case slices.Contains(power.Cut, m.Label):
-		return imagelab.StateCut
+		return StateCut
 	case !hasBooted(n):
-		return imagelab.StateBooting
+		return StateBooting
 	}
-	return imagelab.StateRunning
+	return StateRunning
 }
 
-func addNode(row *imagelab.NodeStatus, s *operator.NodeStatus) {
+func addNode(row *NodeStatus, s *operator.NodeStatus) {
 	row.NodeID = s.NodeID
 	row.Role = cmp.Or(s.Server.Role, row.Role)
 	if last := cmp.Or(s.Verdict, s.Gate); last != nil {

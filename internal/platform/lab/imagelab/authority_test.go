@@ -2,7 +2,6 @@ package imagelab
 
 import (
 	"crypto/tls"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/platform/lab/network"
 )
 
 // The node itself would accept its credentials.
@@ -26,23 +24,6 @@ func TestCredentials(t *testing.T) {
 	}, []string{"127.0.0.1", "10.0.2.65", "node-1.lab", "localhost"}, time.Now())
 	if err != nil || len(warnings) > 0 {
 		t.Errorf("TLS material: %v %v", warnings, err)
-	}
-}
-
-// node.hcl of a cluster member has the blocks join, auth and seal.
-func TestClusterConfig(t *testing.T) {
-	c := &Cluster{services: Services{}.withDefaults(), transit: &Transit{}, options: ClusterOptions{Blocks: []string{"telemetry {\n  statsd_address = \"10.0.2.3:8125\"\n}\n"}}}
-	for i := range 3 {
-		c.members = append(c.members, &Member{cluster: c, lease: &network.Lease{Name: fmt.Sprintf("node-%d", i+1), Address: network.Machines.Addr().Next()}})
-	}
-	text := IdentityOf(c.members[0].lease, c.services, c.Blocks()...).Config()
-	config, err := node.Parse(node.CredentialConfig, []byte(text), node.Image{Server: "vault", ClusterPort: PortRaft})
-	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-	if len(config.Join.Leaders) != 3 || config.Join.Leaders[2].Address != "https://node-3.lab:8200" || config.Seal.Type != SealTransit ||
-		config.Auth == nil || config.Auth.Role != AgentRole {
-		t.Errorf("%+v", config)
 	}
 }
 

@@ -1,4 +1,4 @@
-package imagelab
+package vmcluster
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 )
 
@@ -31,8 +32,8 @@ func OperatorBlock() string {
 }
 
 // Access returns the addresses and the secrets of the cluster.
-func (c *Cluster) Access() Access {
-	a := Access{Authority: c.authority, Services: c.services, Proxy: c.proxy, Operators: c.operators}
+func (c *Cluster) Access() imagelab.Access {
+	a := imagelab.Access{Authority: c.authority, Services: c.services, Proxy: c.proxy, Operators: c.operators}
 	for _, m := range c.members {
 		a.Hosts = append(a.Hosts, m.Lease().Host())
 	}
@@ -60,7 +61,7 @@ func (m *Member) Lease() *network.Lease { return m.lease }
 
 // bootAgain starts a machine again when its guest reboots, which ends QEMU. A machine that resets before its agent has
 // ever answered stays off, so that a kernel panic at each boot is noticed.
-func (m *Member) bootAgain(n *Node) {
+func (m *Member) bootAgain(n *imagelab.Node) {
 	c := m.cluster
 	how, err := n.Wait(c.ctx)
 	select {

@@ -1,4 +1,4 @@
-package imagelab
+package vmcluster
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
@@ -29,7 +30,7 @@ type Member struct {
 	uuid    string
 	tpm     *qemu.TPM // nil: none
 	disk    *qemu.Disk
-	node    *Node // nil: down
+	node    *imagelab.Node // nil: down
 	report  *report.Document
 	decided chan struct{}    // closed at the node's first verdict
 	token   reference.Secret // of the transit seal
@@ -46,7 +47,7 @@ func (m *Member) Disk() *qemu.Disk {
 }
 
 // Running returns the node's machine, or nil if it is off.
-func (m *Member) Running() *Node {
+func (m *Member) Running() *imagelab.Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.node == nil {
@@ -124,7 +125,7 @@ func (m *Member) start(ctx context.Context) error {
 			return err
 		}
 	}
-	node, err := StartMachine(c.ctx, c.authority, NodeConfig{Services: c.services, Config: qemu.Config{
+	node, err := imagelab.StartMachine(c.ctx, c.authority, imagelab.NodeConfig{Services: c.services, Config: qemu.Config{
 		Name: m.Lease().Name, Architecture: c.manifest.Architecture, Network: c.network, Disk: disk, Extra: extra, UUID: m.uuid, Credentials: credentials,
 		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs, Alone: c.options.Nodes == 1, TPM: m.tpm,
 		Dir: filepath.Join(m.dir, "machine"), ConsoleLog: m.ConsoleLog(), Log: c.options.Log,
@@ -144,7 +145,7 @@ func (m *Member) ConsoleLog() string { return filepath.Join(m.dir, "console.log"
 
 func (m *Member) credentials(ctx context.Context) ([]qemu.Credential, error) {
 	c := m.cluster
-	credentials, err := c.authority.Credentials(IdentityOf(m.Lease(), c.services, c.Blocks()...))
+	credentials, err := c.authority.Credentials(imagelab.IdentityOf(m.Lease(), c.services, c.Blocks()...))
 	if err != nil {
 		return nil, err
 	}
@@ -157,8 +158,8 @@ func (m *Member) credentials(ctx context.Context) ([]qemu.Credential, error) {
 				return nil, err
 			}
 		}
-		credentials = append(credentials, qemu.Credential{Name: SealToken, Value: m.token},
-			qemu.Credential{Name: SealCA, Value: reference.NewSecret(c.authority.CA())})
+		credentials = append(credentials, qemu.Credential{Name: imagelab.SealToken, Value: m.token},
+			qemu.Credential{Name: imagelab.SealCA, Value: reference.NewSecret(c.authority.CA())})
 	}
 	if c.options.Prepare != nil {
 		return c.options.Prepare(m.name, credentials)
@@ -181,7 +182,7 @@ func (m *Member) awaitVerdict(ctx context.Context) error {
 		return err
 	}
 	m.cluster.options.Log.Info("verdict", "node", m.name, "verdict", string(document.Verdict), "stage", document.Stage.String(), "seconds", int(n.Uptime().Seconds()))
-	if err := saveReport(filepath.Join(m.dir, reportName), body); err != nil {
+	if err := os.WriteFile(filepath.Join(m.dir, "report.json"), body, 0o644); err != nil {
 		return err
 	}
 	m.mu.Lock()
@@ -196,7 +197,7 @@ func (m *Member) awaitVerdict(ctx context.Context) error {
 }
 
 // stop terminates the machine by one of its methods.
-func (m *Member) stop(by func(*Node) error) error {
+func (m *Member) stop(by func(*imagelab.Node) error) error {
 	m.mu.Lock()
 	n := m.node
 	m.mu.Unlock()

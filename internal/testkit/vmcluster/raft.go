@@ -1,4 +1,4 @@
-package imagelab
+package vmcluster
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // AgentRole is the role of the cert auth method with which the agents log in.
@@ -43,7 +44,7 @@ func (c *Cluster) Client(name string) (*vault.Client, error) {
 	if n == nil {
 		return nil, &DownError{Name: name}
 	}
-	client, err := NewClient("https://"+n.Address(c.services.API), c.authority.ClientTLS())
+	client, err := imagelab.NewClient("https://"+n.Address(c.services.API), c.authority.ClientTLS())
 	if err != nil {
 		return nil, err
 	}

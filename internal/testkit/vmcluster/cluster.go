@@ -1,4 +1,5 @@
-package imagelab
+// Package vmcluster runs a Raft cluster of virtual machines inside a boot test, which holds its root token.
+package vmcluster
 
 import (
 	"cmp"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
@@ -58,11 +60,11 @@ type Cluster struct {
 	options   ClusterOptions
 	manifest  *image.Result
 	disk      string
-	services  Services
-	authority *Authority
+	services  imagelab.Services
+	authority *imagelab.Authority
 	network   *network.Network
-	transit   *Transit // nil: shamir
-	operators Operators
+	transit   *imagelab.Transit // nil: shamir
+	operators imagelab.Operators
 	proxy     string // URL
 	boots     chan struct{}
 	ctx       context.Context // terminates the machines
@@ -104,16 +106,16 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 			c.Close()
 		}
 	}()
-	if c.manifest, err = ReadManifest(filepath.Join(o.Image, image.ManifestName)); err != nil {
+	if c.manifest, err = imagelab.ReadManifest(filepath.Join(o.Image, image.ManifestName)); err != nil {
 		return nil, err
 	}
-	if c.disk, err = DiskOf(o.Image); err != nil {
+	if c.disk, err = imagelab.DiskOf(o.Image); err != nil {
 		return nil, err
 	}
-	if c.services, err = ServicesOf(c.manifest.Parameters); err != nil {
+	if c.services, err = imagelab.ServicesOf(c.manifest.Parameters); err != nil {
 		return nil, err
 	}
-	if c.authority, err = NewAuthority(); err != nil {
+	if c.authority, err = imagelab.NewAuthority(); err != nil {
 		return nil, err
 	}
 	if c.network, err = network.New(o.Log); err != nil {
@@ -125,10 +127,10 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 		}
 	}
 	if o.Seal == SealTransit {
-		if c.transit, err = StartTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, c.authority); err != nil {
+		if c.transit, err = imagelab.StartTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, c.authority); err != nil {
 			return nil, err
 		}
-		if err := c.network.Expose(TransitPort, c.transit.Address); err != nil {
+		if err := c.network.Expose(imagelab.TransitPort, c.transit.Address); err != nil {
 			return nil, err
 		}
 	}
@@ -147,10 +149,10 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 func (c *Cluster) Options() ClusterOptions { return c.options }
 
 // Authority returns the CA that issues the certificates of the nodes.
-func (c *Cluster) Authority() *Authority { return c.authority }
+func (c *Cluster) Authority() *imagelab.Authority { return c.authority }
 
 // Transit returns the server that provides the seal, or nil if the seal is shamir.
-func (c *Cluster) Transit() *Transit { return c.transit }
+func (c *Cluster) Transit() *imagelab.Transit { return c.transit }
 
 // Network is the network of the nodes.
 func (c *Cluster) Network() *network.Network { return c.network }
@@ -159,7 +161,7 @@ func (c *Cluster) Network() *network.Network { return c.network }
 func (c *Cluster) CA() []byte { return c.authority.Bundle() }
 
 // Services are the ports of the nodes.
-func (c *Cluster) Services() Services { return c.services }
+func (c *Cluster) Services() imagelab.Services { return c.services }
 
 // Names lists the nodes.
 func (c *Cluster) Names() []string {
@@ -194,7 +196,7 @@ func (c *Cluster) Member(name string) (*Member, error) {
 }
 
 // Node returns a running node; nil when it is down.
-func (c *Cluster) Node(name string) *Node {
+func (c *Cluster) Node(name string) *imagelab.Node {
 	if m, err := c.Member(name); err == nil {
 		return m.Running()
 	}
@@ -301,7 +303,7 @@ func (c *Cluster) Kill(name string) error {
 	if err != nil {
 		return err
 	}
-	return m.stop((*Node).Kill)
+	return m.stop((*imagelab.Node).Kill)
 }
 
 // PowerOff presses a node's power button and waits until the guest has shut down.
@@ -310,8 +312,8 @@ func (c *Cluster) PowerOff(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return m.stop(func(n *Node) error {
-		ctx, cancel := context.WithTimeout(ctx, PowerOffTimeout)
+	return m.stop(func(n *imagelab.Node) error {
+		ctx, cancel := context.WithTimeout(ctx, imagelab.PowerOffTimeout)
 		defer cancel()
 		if _, err := n.PowerOff(ctx); err != nil {
 			return err
@@ -328,7 +330,7 @@ func (c *Cluster) Replace(ctx context.Context, name string) error {
 		return err
 	}
 	if m.Running() != nil {
-		if err := m.stop((*Node).Kill); err != nil {
+		if err := m.stop((*imagelab.Node).Kill); err != nil {
 			return err
 		}
 	}
@@ -345,7 +347,7 @@ func (c *Cluster) Close() error {
 	var failures []error
 	for _, m := range c.members {
 		var down *DownError
-		if err := m.stop((*Node).Kill); err != nil && !errors.As(err, &down) {
+		if err := m.stop((*imagelab.Node).Kill); err != nil && !errors.As(err, &down) {
 			failures = append(failures, err)
 		}
 	}
