@@ -2,7 +2,6 @@ package lab
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -59,7 +59,7 @@ func whyUnfit(manifest *image.Result) (reason, hint string) {
 
 // Draft implements [clusterdir.Platform]. The machines get their network by DHCP, which every image can do.
 func (g GivenImage) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
-	manifest, err := json.Marshal(g.manifest)
+	manifest, err := text.ReadFile(filepath.Join(g.path, image.ManifestName))
 	if err != nil {
 		return clusterdir.Draft{}, err
 	}
