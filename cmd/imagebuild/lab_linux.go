@@ -127,7 +127,7 @@ func newLabRemoveCommand() *cobra.Command {
 		Use:   "remove DIR",
 		Short: "Destroy the machines of the lab, and their data",
 		Long: `A directory keeps its keys, its image and the backups that were fetched. The next "imagebuild up DIR" starts a new
-cluster, or restores a backup. The directory that "lab up" has written is deleted.`,
+cluster, or restores a backup. Without DIR, the directory that "lab up" has written is deleted too.`,
 		Example: `  imagebuild lab remove try`,
 		Args:    noArguments,
 		RunE:    inLab(func(c *cobra.Command, l lab.Lab, _ string) error { return removeLab(c, l) }),
@@ -141,7 +141,8 @@ func removeLab(c *cobra.Command, l lab.Lab) error {
 	plan.Step("Destroy all machines of %s, with the cluster's data.", dir)
 	next := "Delete the directory, start an empty cluster with " + dir.Command("up") +
 		", or restore a backup with " + dir.Command("up", "--restore", dir.Path(clusterdir.BackupsDir))
-	if bake.IsGiven(dir) {
+	isTemporary := !clusterOf(c).isNamed && bake.IsGiven(dir)
+	if isTemporary {
 		plan.Step("Delete that directory, with its keys and backups.")
 		next = "The directory is deleted."
 	}
@@ -151,6 +152,11 @@ func removeLab(c *cobra.Command, l lab.Lab) error {
 	linked := l.LinkedState()
 	if err := l.Remove(c.Context()); err != nil {
 		return err
+	}
+	if isTemporary {
+		if err := os.RemoveAll(string(dir)); err != nil {
+			return err
+		}
 	}
 	if linked != "" {
 		sayTo(c.ErrOrStderr())("warning: lab.state was a link, so the machines' data is still in " + linked + "; delete it there")

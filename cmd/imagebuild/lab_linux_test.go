@@ -13,8 +13,15 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
+func emptyLabDirectory(t *testing.T) clusterdir.Directory {
+	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
+	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
+	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
+	return dir
+}
+
 func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
-	dir := filepath.Dir(writeTemporary(t, "lab.hcl", ""))
+	dir := string(emptyLabDirectory(t))
 	for name, want := range map[string]string{
 		"kill":   "(?s)Cut the power.*The power is off.*imagebuild up",
 		"remove": "(?s)Destroy all machines.*The machines are destroyed.*imagebuild up",
@@ -27,9 +34,7 @@ func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
 }
 
 func TestLabCommandsChooseTheirLab(t *testing.T) {
-	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
-	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
-	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
+	dir := emptyLabDirectory(t)
 	t.Chdir(string(dir))
 	states := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", states)
@@ -51,10 +56,11 @@ func TestLabCommandsChooseTheirLab(t *testing.T) {
 
 	state := filepath.Join(states, "strongroom", "lab")
 	ofImage := clusterdir.Directory(filepath.Join(state, "image-lab"))
-	must.NoError(t, os.CopyFS(string(ofImage), fstest.MapFS{"lab.hcl": {}, bake.GivenFile: {}}))
+	must.NoError(t, os.CopyFS(string(ofImage), fstest.MapFS{"lab.hcl": {}, bake.GivenFile: {}, clusterdir.BackupKey: {}}))
 	expect("remove --dry-run", exitUsage, "there are two labs")
 	expect("status", exitOK, "run: "+ofImage.Command("up"))
 	expect("status .", exitOK, "run: imagebuild up .")
+	expect("remove --yes "+string(ofImage), exitOK, "restore a backup")
 	expect("remove --yes --state "+state, exitOK, "The directory is deleted")
 	expect("status --state "+state, exitFailure, "no lab is up in "+state)
 }

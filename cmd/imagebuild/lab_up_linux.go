@@ -94,7 +94,7 @@ func (f *labUpFlags) writeDirectory(c *cobra.Command) error {
 		return err
 	}
 	if size := provider.Cluster().Size; c.Flags().Changed("nodes") && size != f.nodes {
-		return hints.With(fmt.Errorf("the lab in %s was started with --nodes %d", dir, size), "first run "+dir.Command("lab remove"))
+		return hints.With(fmt.Errorf("the lab in %s was started with --nodes %d", dir, size), "first remove it with `imagebuild lab remove`")
 	}
 	return nil
 }

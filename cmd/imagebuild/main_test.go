@@ -41,7 +41,7 @@ func TestExitCodes(t *testing.T) {
 		{"lab", 0, ""},
 		{"lab bogus", 64, `unknown command "bogus"`},
 		{"lab up --nodes 0", 64, "--nodes 0: want 1 to 9"},
-		{"lab kill", 64, "want the name of one node, got 0"},
+		{"lab start", 64, "want the name of one node, got 0"},
 		{"lab heal node-1 node-2", 64, "want the name of one node, got 2"},
 		{"lab status --state /nowhere/lab", 1, "no lab is up in /nowhere/lab\n  hint: `imagebuild lab up"},
 		{"lab env --state /nowhere/lab", 1, "no lab is up in /nowhere/lab"},

@@ -46,7 +46,7 @@ func workForGiven(dir clusterdir.Directory) Work {
 	}
 	refuse := func(context.Context) error {
 		return hints.With(fmt.Errorf("%s no longer leads to the lab's image %.16s", dir.Path(clusterdir.ImageDir), given.RootHash),
-			"run "+dir.Command("lab remove")+", and start the lab again")
+			"remove the lab with `imagebuild lab remove`, and start it again")
 	}
 	return Work{Image: given, Steps: []clusterdir.Step{{Title: "Find the lab's image.", Check: refuse, Do: refuse}}}
 }

@@ -34,6 +34,9 @@ func OpenImage(path string) (GivenImage, error) {
 	if err != nil {
 		return GivenImage{}, err
 	}
+	if err := manifest.FeatureLevel.Check("the image"); err != nil {
+		return GivenImage{}, err
+	}
 	if _, err := imagelab.DiskOf(path); err != nil {
 		return GivenImage{}, err
 	}
@@ -87,7 +90,7 @@ func (g GivenImage) Init(ctx context.Context, dir clusterdir.Directory, nodes in
 // Link lets a directory find the image's files. It refuses a directory that was written for another image.
 func (g GivenImage) Link(dir clusterdir.Directory) error {
 	if bake.Given(dir).RootHash != g.manifest.RootHash {
-		return hints.With(fmt.Errorf("the lab in %s runs another image", dir), "first run "+dir.Command("lab remove"))
+		return hints.With(fmt.Errorf("the lab in %s runs another image", dir), "first remove it with `imagebuild lab remove`")
 	}
 	link := dir.Path(clusterdir.ImageDir)
 	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {

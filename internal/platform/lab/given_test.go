@@ -2,10 +2,6 @@ package lab
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -54,20 +50,15 @@ func TestDirectoryOfAGivenImage(t *testing.T) {
 	if err := other.Link(dir); err == nil || !strings.Contains(err.Error(), "runs another image") {
 		t.Errorf("another image: %v", err)
 	}
-
-	must.NoError(t, must.Get(Open(dir)).Remove(t.Context()))
-	if _, err := os.Stat(string(dir)); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the directory is left: %v", err)
-	}
-	must.Get(os.Stat(filepath.Join(output, "disk.qcow2")))
 }
 
 func TestImagesThatTheLabCannotRun(t *testing.T) {
 	for want, change := range map[string]func(*image.Result){
-		"for arm64":      func(m *image.Result) { m.Architecture = "arm64" },
-		"for containers": func(m *image.Result) { m.Profile = "vault/container" },
-		"operator_port":  func(m *image.Result) { m.Parameters["operator_port"] = "9999" },
-		"has signed":     func(m *image.Result) { m.Parameters["self_unseal"] = "tpm" },
+		"for arm64":        func(m *image.Result) { m.Architecture = "arm64" },
+		"for containers":   func(m *image.Result) { m.Profile = "vault/container" },
+		"a release before": func(m *image.Result) { m.FeatureLevel = feature.Oldest - 1 },
+		"operator_port":    func(m *image.Result) { m.Parameters["operator_port"] = "9999" },
+		"has signed":       func(m *image.Result) { m.Parameters["self_unseal"] = "tpm" },
 	} {
 		if _, err := OpenImage(bakeOutput(t, change)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want %q", err, want)

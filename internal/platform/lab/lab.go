@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
-	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
@@ -77,7 +76,6 @@ func (l Lab) LinkedState() string {
 }
 
 // Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
-// The directory of a [GivenImage] is deleted.
 func (l Lab) Remove(ctx context.Context) error {
 	unlock, err := l.dir.Lock()
 	if err != nil {
@@ -86,9 +84,6 @@ func (l Lab) Remove(ctx context.Context) error {
 	defer unlock()
 	if err := l.deleteState(ctx); err != nil {
 		return err
-	}
-	if bake.IsGiven(l.dir) {
-		return os.RemoveAll(string(l.dir))
 	}
 	if err := backups.AbandonRestore(l.dir); err != nil {
 		return err

@@ -25,7 +25,7 @@ type hintRules struct {
 	Scripts   []string
 	Prose     []string
 	Frozen    []string
-	Runs      map[string]string
+	Runs      map[string][]string
 	Unprinted map[string]map[string][]string
 }
 
@@ -121,7 +121,7 @@ func (h hintCheck) unsuitedFlags(t *testing.T) map[string]map[string]sourcetest.
 // ownCode leaves out the code of another command that c runs as a whole.
 func (h hintCheck) ownCode(code commandCode, path string, c *cobra.Command) []ast.Node {
 	isOfOther := map[ast.Node]bool{}
-	if name := h.Runs[path]; name != "" {
+	for _, name := range h.Runs[path] {
 		other, _ := find(h.root, strings.Fields(name))
 		for _, n := range code.reachableFrom(other) {
 			isOfOther[n] = true

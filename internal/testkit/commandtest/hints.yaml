@@ -20,7 +20,7 @@ frozen: ["a kept node.hcl could not be verified"]
 
 # The commands that run another command as a whole, whose messages are checked only for that command. Of the lab's
 # faults, only replace does so, but they share their code.
-runs: {lab drill: up, lab replace: up, lab cut: up, lab heal: up, lab kill: up, lab poweroff: up, lab start: up, lab up: up}
+runs: {lab drill: [up], lab replace: [up], lab cut: [up], lab heal: [up], lab kill: [up], lab poweroff: [up], lab start: [up], lab up: [init, up]}
 
 # The commands that reach a message with a bare flag, but never print it, because of a condition on the way.
 unprinted:

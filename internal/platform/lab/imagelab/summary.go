@@ -84,7 +84,7 @@ func DiskOf(dir string) (string, error) {
 			return filepath.Join(dir, name), nil
 		}
 	}
-	return "", hints.With(fmt.Errorf("no disk.raw, disk.qcow2, disk.vmdk or disk.vhd in %s", dir), "bake it with `packer build`, or name the output directory of a bake with --image")
+	return "", hints.With(fmt.Errorf("no disk.raw, disk.qcow2, disk.vmdk or disk.vhd in %s", dir), "bake it with one of these formats")
 }
 
 // maxWaits is how many units are shown that the server waited for.
