@@ -173,6 +173,6 @@ func TestUpgradeRefusesANodeThatIgnoresACredential(t *testing.T) {
 	}
 }
 
-// releasedIgnoredNotice is what the nodes of cbeeee6f send.
+// releasedIgnoredNotice is what nodes send, so its words must not change.
 const releasedIgnoredNotice = "a kept node.hcl could not be verified, and is not in use: send the file again with this " +
 	"release's imagebuild node reload --node-config, or discard it with --from-source"

@@ -49,7 +49,6 @@ unprinted:
     # The commands below "node recover" share one function, and these do not use its plan of a recovery.
     cmd/imagebuild/node_recover.go --keep: &unplanned [node recover discard-copies, node recover generate-root]
     internal/operate/nodeops/plan.go --no-copy: *unplanned
-    internal/operate/nodeops/plan_finish.go --no-copy: *unplanned
     internal/operate/nodeops/plan_missing.go --keep: *unplanned
     internal/operate/nodeops/plan_rebuild.go --keep: *unplanned
     internal/operate/nodeops/plan.go --copy: [node recover, node recover discard-copies, node recover generate-root, node recover recovery-mode]
