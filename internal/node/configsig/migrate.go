@@ -4,23 +4,13 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"fmt"
 )
 
-// commentPrefix begins the last line of a node.hcl that contains its own voucher.
+// commentPrefix begins the last line of a node.hcl that contains its own voucher. Release 0.3.0 knew no vouchers, but
+// kept that comment for the image that it was upgraded to.
 const commentPrefix = "\n# An admin has signed the lines above: "
 
-// Attach returns a node.hcl with its voucher as a comment at the end. A node of an earlier release knows no vouchers,
-// but keeps that comment for the image that it is upgraded to.
-func (v *Voucher) Attach(document []byte) ([]byte, error) {
-	encoded, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	return fmt.Appendf(nil, "%s%s%s\n", document, commentPrefix, base64.StdEncoding.EncodeToString(encoded)), nil
-}
-
-// Detach reverses [Voucher.Attach]. The voucher is nil unless it is the last line.
+// Detach separates such a node.hcl from its voucher. The voucher is nil unless it is the last line.
 func Detach(signed []byte) (document []byte, v *Voucher) {
 	at := bytes.LastIndex(signed, []byte(commentPrefix))
 	if at < 0 {

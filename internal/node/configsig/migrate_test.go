@@ -2,17 +2,18 @@ package configsig_test
 
 import (
 	"bytes"
+	"encoding/base64"
+	"encoding/json"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/configsig"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func FuzzDetachLeavesOnlyOneCommentUnsigned(f *testing.F) {
-	signed, err := (&configsig.Voucher{Chain: []byte("chain"), Signature: []byte("signed")}).Attach([]byte("a = 1"))
-	if err != nil {
-		f.Fatal(err)
-	}
+	voucher := must.Get(json.Marshal(configsig.Voucher{Chain: []byte("chain"), Signature: []byte("signed")}))
+	signed := []byte("a = 1\n# An admin has signed the lines above: " + base64.StdEncoding.EncodeToString(voucher) + "\n")
 	if document, v := configsig.Detach(signed); string(document) != "a = 1" || v == nil || string(v.Signature) != "signed" {
 		f.Fatalf("got %q and %v", document, v)
 	}

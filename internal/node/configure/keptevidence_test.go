@@ -2,6 +2,7 @@ package configure_test
 
 import (
 	"crypto/tls"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -130,14 +131,14 @@ func TestImageOnTrialFailsInsteadOfIgnoringTheKeptFile(t *testing.T) {
 func TestUpgradeUsesTheFileThatAnEarlierReleaseHasKeptWithItsVoucher(t *testing.T) {
 	m, admin := newKeyless(t)
 	body := edit(keyless, "192.0.2.9", "198.51.100.66")
-	signed, err := m.vouch(admin, configsig.Sent, body).Vouchers[configsig.Sent].Attach([]byte(body))
-	must.NoError(m.t, err)
+	voucher := must.Get(json.Marshal(m.vouch(admin, configsig.Sent, body).Vouchers[configsig.Sent]))
+	signed := body + "\n# An admin has signed the lines above: " + base64.StdEncoding.EncodeToString(voucher) + "\n"
 	m.startImageTrial()
 	for _, sent := range []bool{true, false} {
-		m.plant(keyless, string(signed), sent, nil)
-		m.expectBootWith(string(signed))
+		m.plant(keyless, signed, sent, nil)
+		m.expectBootWith(signed)
 	}
-	for _, forged := range []string{edit(string(signed), ".66", ".67"), string(signed) + "on_drift = \"stop\"\n"} {
+	for _, forged := range []string{edit(signed, ".66", ".67"), signed + "on_drift = \"stop\"\n"} {
 		m.plant(keyless, forged, true, nil)
 		if m.boot() == nil {
 			t.Errorf("the node has booted with:%s", forged)
