@@ -77,7 +77,7 @@ func (cc credentialChooser) choose(ctx context.Context, e examiner) (examiner, e
 		c, isChanged := s.ByName[name]
 		switch doubt := s.doubtAbout(name); {
 		case doubt != nil:
-			cc.log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", reasonOf(doubt))
+			cc.log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", hints.Line(doubt))
 			state.Ignored = append(state.Ignored, name)
 			cc.warnOfDoubt(name, doubt)
 			if cc.waitsFor(doubt) {

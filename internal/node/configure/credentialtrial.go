@@ -69,7 +69,7 @@ func (cc credentialChooser) warnOfDoubt(name string, doubt error) {
 	if cc.mode != trying {
 		return
 	}
-	warning := fmt.Sprintf("the next boot would not use the changed %s: %s; send it again", name, reasonOf(doubt))
+	warning := fmt.Sprintf("the next boot would not use the changed %s: %s; send it again", name, hints.Line(doubt))
 	cc.trial.Noted.IfAccepted = append(cc.trial.Noted.IfAccepted, warning)
 	cc.trial.Noted.IfFailed = append(cc.trial.Noted.IfFailed, warning)
 }
@@ -107,12 +107,12 @@ func (cc credentialChooser) try(e examiner, s *selection) error {
 		c := change{Value: value, Instead: cc.source.digests(name), Voucher: request.Vouchers[name]}
 		c.Tags = cc.source.tagsOfChange(name, c)
 		if why := e.following(current.Operators).checkChange(name, c); why != nil {
-			return hints.With(fmt.Errorf("the next boot would not use %s: %s", name, reasonOf(why)),
+			return hints.With(fmt.Errorf("the next boot would not use %s: %s", name, hints.Line(why)),
 				"put the value into the node's source, or send it with a certificate that the source's node.hcl accepts")
 		}
 		s.ByName[name] = c
 		if why := s.doubtAbout(name); why != nil {
-			return hints.With(fmt.Errorf("the node would not use %s: %s", name, reasonOf(why)), resendHint)
+			return hints.With(fmt.Errorf("the node would not use %s: %s", name, hints.Line(why)), resendHint)
 		}
 		if name == node.CredentialOperatorCA && !bytes.Equal(value, current.ByName[name].Value) {
 			s.Operators = append(s.Operators, c)

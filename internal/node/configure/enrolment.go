@@ -70,7 +70,8 @@ func (s keyringStore) enrolment(ctx context.Context, config *node.Config, own ad
 		e.Unlisted = ring.Unlisted(current, e.Names)
 	}
 	if problem := errors.Join(err, in.materialErr, in.notRenewed); problem != nil {
-		e.Problem, e.Hint = problem.Error(), hints.Of(problem)
+		e.Problem = problem.Error()
+		e.Hint = hints.Of(problem)
 	}
 	return e
 }

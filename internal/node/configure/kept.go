@@ -125,7 +125,7 @@ func (f keptFile) ignore(ctx context.Context, why error) error {
 	if why == nil {
 		return nil
 	}
-	reason := reasonOf(why)
+	reason := hints.Line(why)
 	if errors.Is(why, errNoOperatorsCA) {
 		// The source's file may be the wrong one, so an outage must not make the node use it.
 		return hints.With(fmt.Errorf("cannot check %s: %s", node.KeptConfigPath, reason),
@@ -144,11 +144,6 @@ func (f keptFile) ignore(ctx context.Context, why error) error {
 	}
 	f.log.ErrorContext(ctx, "the node ignores "+node.KeptConfigPath+", and uses the source's node.hcl", "reason", reason)
 	return nil
-}
-
-// reasonOf returns an error's message without its hints.
-func reasonOf(err error) string {
-	return hints.Line(err)
 }
 
 // imageIsOnTrial reads the record of upgrades, because the unit that marks a trial may start after this one.

@@ -170,7 +170,7 @@ func (c *ownIssuer) renew(ctx context.Context) error {
 		return nil
 	}
 	if err := checkClient(c.now(), logins[0].PEM(), c.needs.CA); err != nil {
-		return hints.With(fmt.Errorf("the node cannot log in: %s", reasonOf(err)), signHint)
+		return hints.With(fmt.Errorf("the node cannot log in: %s", hints.Line(err)), signHint)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -204,7 +204,7 @@ func (c *ownIssuer) mayReturn() bool {
 func (c *ownIssuer) waiting(why error) error {
 	if pairs := slices.Concat(c.ring.Pairs, c.fallback); len(pairs) > 0 {
 		if unfit := c.needs.Check(pairs[0].Chain); unfit != nil {
-			why = errors.Join(errors.New(reasonOf(unfit)), why)
+			why = errors.Join(errors.New(hints.Line(unfit)), why)
 		}
 	}
 	names := strings.Join(c.needs.Names, ", ")

@@ -61,7 +61,7 @@ func (t *trialRun) checkLasts(e examiner, sent kept) error {
 	if why == nil {
 		return nil
 	}
-	problem := "the next boot would not use the file that was sent: " + reasonOf(why)
+	problem := "the next boot would not use the file that was sent: " + hints.Line(why)
 	remedy := "put the file into the node's source, or send it with this imagebuild and a certificate that the source's node.hcl accepts"
 	isNewAndSigned := t.Sent != nil && sent.Voucher != nil
 	if isNewAndSigned && !t.Terms.NoProof {
@@ -142,7 +142,7 @@ func (t *trialRun) checkTriedClientListener(block *node.ClientListener, problem 
 	if hasNewBlock || slices.ContainsFunc(block.Credentials(), isNew) {
 		return problem
 	}
-	t.Noted.IfAccepted = append(t.Noted.IfAccepted, reasonOf(problem))
+	t.Noted.IfAccepted = append(t.Noted.IfAccepted, hints.Line(problem))
 	return writeJSON(t.root, trialPath, t.Trial)
 }
 
@@ -155,7 +155,7 @@ func (t *trialRun) checkTriedNames(pair keyring.Pair, names []string, notRenewed
 	}
 	warn := func(warning string) { t.Noted.IfAccepted = append(t.Noted.IfAccepted, warning) }
 	if notRenewed != nil {
-		warn(reasonOf(notRenewed))
+		warn(hints.Line(notRenewed))
 	}
 	if unlisted := pair.Unlisted(names); len(unlisted) > 0 {
 		warn(fmt.Sprintf("node.hcl does not list %s, which this node's certificate contains, and a new node's would lack",

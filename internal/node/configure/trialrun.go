@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -97,7 +98,7 @@ func (t *trialRun) keepPrevious(e examiner, k *kept) error {
 	}
 	if why := e.atNextBoot(*k); why != nil {
 		t.Noted.IfFailed = append(t.Noted.IfFailed,
-			"correct the source's node.hcl before the next boot, which would not use the previous file: "+reasonOf(why))
+			"correct the source's node.hcl before the next boot, which would not use the previous file: "+hints.Line(why))
 	}
 	return nil
 }
