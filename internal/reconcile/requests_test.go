@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -62,6 +63,7 @@ func (u *up) serveView(t *testing.T, v clusterdir.View) []atomic.Int32 {
 		n.Status.APIAddr = "https://" + porttest.Address(t, "127.0.0.1")
 		n.Status.Certificate.NotBefore = time.Now()
 		n.Status.GateOpen = true
+		n.Status.Image.FeatureLevel = feature.Current
 		started := site.Start(n.Name, worker.Handlers{operator.Status: func(context.Context, *worker.Call) (any, error) {
 			requests[i].Add(1)
 			return n.Status, nil

@@ -395,7 +395,7 @@ func (b *box) bootDisk(ctx context.Context) {
 		b.mu.Lock()
 		b.boot, b.seed = ctx, files
 		b.status = &operator.NodeStatus{Node: operator.Node{NodeID: p.UUID, BootID: rand.Text()}, Cluster: "test",
-			MACs: b.ports(), Image: operator.Image{RootHash: rootHash}, ConfigDigest: node.Digest(files[seed.Config]), GateOpen: true,
+			MACs: b.ports(), Image: operator.Image{RootHash: rootHash, FeatureLevel: feature.Current}, ConfigDigest: node.Digest(files[seed.Config]), GateOpen: true,
 			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerStandby, Role: "follower", Leader: "https://leader"}}
 		b.mu.Unlock()
