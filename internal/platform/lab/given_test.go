@@ -8,6 +8,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -60,7 +61,7 @@ func TestImagesThatTheLabCannotRun(t *testing.T) {
 		"operator_port":    func(m *image.Result) { m.Parameters["operator_port"] = "9999" },
 		"has signed":       func(m *image.Result) { m.Parameters["self_unseal"] = "tpm" },
 	} {
-		if _, err := OpenImage(bakeOutput(t, change)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := OpenImage(bakeOutput(t, change)); err == nil || !strings.Contains(hints.Render(err), want) {
 			t.Errorf("the error is %v, want %q", err, want)
 		}
 	}
