@@ -110,7 +110,7 @@ func TestNodeConfig(t *testing.T) {
 		"a password for a reference": {nodeConfig + `telemetry { basic_auth = { p = "$2y$10$abcdefghijklmnop" } }`, ours, "is not a reference"},
 		"a key in a comment":         {"# -----BEGIN EC PRIVATE KEY-----\n" + nodeConfig, ours, "a private key"},
 		"an access key":              {"# AKIAIOSFODNN7EXAMPLE\n" + nodeConfig, ours, "an access key of AWS"},
-		"an access key in UTF-16":    {strings.Join(strings.Split("# AKIAIOSFODNN7EXAMPLE\n"+nodeConfig, ""), "\x00") + "\x00", ours, "an access key of AWS"},
+		"an access key in UTF-16":    {"\xff\xfe" + strings.Join(strings.Split("# AKIAIOSFODNN7EXAMPLE\n"+nodeConfig, ""), "\x00") + "\x00", ours, "an access key of AWS"},
 		"a script":                   {"#!/bin/sh\necho", ours, "would reject this configuration"},
 		"cloud-init":                 {"#cloud-config\nruncmd: []", ours, "would reject this configuration"},
 	}
