@@ -70,7 +70,7 @@ variable "operator_revoked" {
 }
 
 variable "hide_uninitialised" {
-  description = "Whether a node refuses even operators until it is initialised. By default it does, unless a release before 0.4.0 created the cluster."
+  description = "Whether a node refuses even operators until it is initialised. By default it does, unless the cluster is older than this variable."
   type        = bool
   default     = null
 }
