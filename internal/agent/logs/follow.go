@@ -41,9 +41,7 @@ func (f *follower) open(earlier *position) error {
 		rotated, _ := filepath.Glob(f.path + ".[0-9]*") // The pattern is valid.
 		for _, name := range append([]string{f.path}, rotated...) {
 			file, inode, size, err := openLog(name)
-			// The AppArmor profile of an earlier release allows only the newest rotated file.
-			isForbidden := name != f.path && errors.Is(err, fs.ErrPermission)
-			if errors.Is(err, fs.ErrNotExist) || isForbidden {
+			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 			if err != nil {

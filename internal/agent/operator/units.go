@@ -19,11 +19,6 @@ type UnitStatus struct {
 	Error string `json:"error,omitempty"`
 }
 
-// KeepsFailing also recognizes the bootstrap of an earlier release, which is "activating" only between two attempts.
-func (u UnitStatus) KeepsFailing() bool {
-	return u.Restarting || (u.Name == BootstrapUnit && u.State == "activating")
-}
-
 // ReportsItself reports whether the unit's failure has its own field in the status.
 func (u UnitStatus) ReportsItself() bool { return u.Name == ConfigureUnit || u.Name == GateUnit }
 
@@ -33,7 +28,7 @@ func (u UnitStatus) Finding() string {
 	switch {
 	case u.State == "failed":
 		finding = u.Name + " has failed"
-	case u.KeepsFailing():
+	case u.Restarting:
 		finding = u.Name + " keeps failing"
 	case u.Stalled:
 		finding = u.Name + " has not finished"

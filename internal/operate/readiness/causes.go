@@ -126,7 +126,7 @@ func failingUnits(n *operator.NodeStatus) (causes []Cause) {
 	for _, u := range n.Units {
 		hasGivenUp := u.State == "failed" && (IsServerUnit(u.Name) || u.Name == operator.BootstrapUnit)
 		isStalled := u.Stalled && n.Server.Unseal == nil
-		if u.KeepsFailing() || hasGivenUp || isStalled {
+		if u.Restarting || hasGivenUp || isStalled {
 			causes = append(causes, Cause{Kind: FailingUnit, Problem: u.Finding(), Unit: u.Name})
 		}
 	}

@@ -34,7 +34,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 				s.Server.State = operator.ServerUninitialized
 				s.Join = &operator.JoinStatus{State: "failed", Reason: "no member found"}
 			})
-			c.Nodes[1].Status.Units = []operator.UnitStatus{{Name: operator.BootstrapUnit, State: "activating", Error: "no bucket"}}
+			c.Nodes[1].Status.Units = []operator.UnitStatus{{Name: operator.BootstrapUnit, Restarting: true, Error: "no bucket"}}
 		}, "On b, hostcheck-bootstrap.service keeps failing: no bucket", "no member found|to be initialised"},
 		"server": {func(c *cluster) {
 			c.each(func(s *operator.NodeStatus) { s.Server.State = operator.ServerLeaderless })

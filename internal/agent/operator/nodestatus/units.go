@@ -54,7 +54,7 @@ func withRestarts(u operator.UnitStatus, properties map[string]string, uptime ti
 		u.Restarting = waitsAfterFailure || restarts > 0
 		u.Stalled = !u.Restarting && age > stallTime
 		if u.State == "activating" && !u.Restarting {
-			u.State = "active" // See [operator.UnitStatus.KeepsFailing].
+			u.State = "active" // 0.5.0's imagebuild takes "activating" for a failure.
 		}
 		return u
 	}
