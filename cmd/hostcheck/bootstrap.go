@@ -152,7 +152,7 @@ func isVolume(directory string) bool {
 }
 
 func readKeys(ctx context.Context) (raftdata.Keys, error) {
-	// The unit does not depend on the socket, because the baselines of earlier releases forbid that.
+	// The unit does not depend on the socket, so nothing else may have started it.
 	if err := (&agent.Systemd{}).Run(ctx, "hostcheck-raft.socket"); err != nil {
 		return raftdata.Keys{}, err
 	}

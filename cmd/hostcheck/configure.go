@@ -160,7 +160,7 @@ func configureNode(ctx context.Context, o configure.Options) error {
 	return nil
 }
 
-// extendTimeout asks systemd to wait for this unit's start from now on. Units of earlier releases do not listen.
+// extendTimeout asks systemd to wait for this unit's start from now on. Outside a unit, nobody listens.
 func extendTimeout(d time.Duration) bool {
 	sent, _ := daemon.SdNotify(false, fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", d.Microseconds()))
 	return sent

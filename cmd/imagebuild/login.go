@@ -70,7 +70,7 @@ func loginVariables(c *cobra.Command) ([]string, error) {
 	}
 	cluster.run.Say(shell.Note)
 	if v.Location.Proxy != "" && len(v.Location.Entrances) == 0 {
-		cluster.run.Say("warning: an earlier release has started this lab, so a client that ignores VAULT_PROXY_ADDR leaves this computer. " +
+		cluster.run.Say("warning: release 0.5.0 has started this lab, so a client that ignores VAULT_PROXY_ADDR leaves this computer. " +
 			"Run " + cluster.dir.Command("lab kill") + ", and then " + cluster.dir.Command("up") + ".")
 	}
 	if address := v.ClientURL(cluster.run.Provider.Cluster()); address != "" {

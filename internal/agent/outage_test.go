@@ -19,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
-// The unit of an earlier release has no Restart=, so it stays failed.
 func TestFailedConfigurationIsTriedForAsLongAsItTakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMachine(t)

@@ -14,7 +14,7 @@ const (
 
 // retriedUnits keep the gate closed when something outside is away. Each needs the ones before it.
 //
-// Today's configureUnit restarts itself, but a host that an earlier release has hardened may have a new hostcheck and the unit without Restart=.
+// configureUnit restarts itself, so it is started here only if systemd has given up on it.
 // recoveryUnit exists only in images with encrypted data.
 var retriedUnits = []string{configureUnit, recoveryUnit}
 

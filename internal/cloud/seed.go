@@ -33,7 +33,7 @@ type Seed struct {
 type Network struct {
 	netconf.Network
 	Notices []string `json:"notices,omitempty"` // what was left out, because the node works without it
-	// NewForm names something in the data that earlier releases could not convert, so that their nodes used DHCP.
+	// NewForm names something in the data that a node may have refused when it was installed, so that its stored address is from DHCP.
 	NewForm string `json:"new_form,omitempty"`
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 )
 
-// UploadTimeoutParameter is the parameter of a baseline that bounds the upload of a snapshot. Baselines of earlier releases lack it.
+// UploadTimeoutParameter is the parameter of a baseline that bounds the upload of a snapshot.
 const UploadTimeoutParameter = "upload_timeout"
 
 // ListenerLimits returns the settings of a node's listener that limit requests. A rehearsal gives its server the same ones.
@@ -15,7 +15,7 @@ const UploadTimeoutParameter = "upload_timeout"
 // max_request_duration, it has no write timeout, and its idle timeout applies only between requests.
 func ListenerLimits(uploadTimeout string) map[string]string {
 	if uploadTimeout == "" {
-		return nil // an older baseline forbids the setting
+		return nil // A stored baseline without the parameter forbids the setting, and its host must still boot.
 	}
 	return map[string]string{"http_read_timeout": uploadTimeout}
 }

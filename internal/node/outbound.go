@@ -13,7 +13,7 @@ import (
 const ResolverParameter = "resolver_port"
 
 // StrictEgress reports whether the node allows what node.hcl implies, and restricts DNS, NTP and the metadata service.
-// No file that earlier releases accepted turns it on.
+// A stored node.hcl from before these settings leaves it off.
 func (c *Config) StrictEgress() bool {
 	return c.Firewall.StrictEgress || len(c.Firewall.Rules) > 0 || c.Proxy != nil
 }

@@ -73,7 +73,7 @@ type Watcher struct {
 	Event func(use RootUse, more int)
 	Log   *slog.Logger
 	Now   func() time.Time
-	// Rotation is nil on a host of an earlier release, which has only the timer.
+	// Rotation is nil if only the timer rotates the file.
 	Rotation *Rotation
 
 	lines     int // in the last read

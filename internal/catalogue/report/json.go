@@ -15,7 +15,7 @@ func WriteJSON(w io.Writer, d *Document) error {
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", " ")
-	return e.Encode(d.withResults()) // An agent adds the server's version later, and earlier releases state no results.
+	return e.Encode(d.withResults()) // An agent adds the server's version later, and a stored report may state no results.
 }
 
 // maxReport is the largest report, in MiB. One with every control has less than half of one.

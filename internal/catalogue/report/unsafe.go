@@ -12,7 +12,7 @@ import (
 // HostVerdict is the verdict without the findings that reach all nodes at once: a waiver that has expired, and what [resource.Shared] lists. It
 // decides whether a server may start, keep running and take traffic. Bakes, new joins and alerts go by Verdict, which counts every finding.
 //
-// It needs nothing but the controls of the report, so it also works for the report of an earlier release.
+// It needs nothing but the controls of the report, so it also works for a stored report.
 func (d *Document) HostVerdict() check.Verdict {
 	if d.Verdict == check.Pass || len(d.Blocking()) == 0 {
 		return d.Verdict

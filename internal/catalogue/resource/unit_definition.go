@@ -142,7 +142,7 @@ func (u *UnitDefinition) verifyContent(h host.Host) []control.Observation {
 }
 
 // packaged reports whether a file is a unit of hostcheck as the package of this very program contains it. An upgrade of the package replaces these
-// files on a host whose baseline has the digests of an earlier release.
+// files on a host whose stored baseline has the digests of the former ones.
 func packaged(p string, content []byte) bool {
 	if ours, _ := path.Match("/usr/lib/systemd/system/hostcheck*.service", p); !ours {
 		return false

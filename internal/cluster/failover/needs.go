@@ -131,7 +131,7 @@ func denied(err error) bool {
 }
 
 // readLeases reads the times of the mount sys/, which cannot be tuned and therefore has those of the active node. Vault
-// shows them to every token that may use anything below sys/, so the policies of earlier releases are enough.
+// shows them to every token that may use anything below sys/, so a cluster's stored policies are enough.
 func (r *reading) readLeases(ctx context.Context) {
 	r.get(ctx, "", "sys/internal/ui/mounts/sys", &struct {
 		Config *LeaseTimes `json:"config"`

@@ -28,7 +28,7 @@ const (
 
 // lock is the value at [LockPath]. It is free if it has no holder, if its holder is no longer a member, or if it has expired.
 type lock struct {
-	// Holder is the member that leaves, also if a rollout has taken the lock: nodes of earlier releases ignore a holder that is no member.
+	// Holder is the member that leaves, also if a rollout has taken the lock, because any other holder would leave it free.
 	Holder string `json:"holder"`
 	By     string `json:"by,omitempty"`
 	Does   string `json:"does,omitempty"`

@@ -85,7 +85,7 @@ func Install(ctx context.Context, api API, s Setup) (Plan, error) {
 	if err := checkNewRoles(ctx, api, existing, s.Roles); err != nil {
 		return p, err
 	}
-	// The administrators' policy comes last. That of an earlier release allows all other changes, and today's does not.
+	// The administrators' policy comes last. The stored one may allow all other changes, and today's does not.
 	all := policies.For(s.Mount, existing.NodeRoles(s.Roles...)...)
 	admin := slices.IndexFunc(all, func(p policies.Policy) bool { return p.Name == policies.Admin })
 	for _, policy := range slices.Delete(slices.Clone(all), admin, admin+1) {

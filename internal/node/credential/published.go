@@ -84,7 +84,7 @@ func read(path string) (Values, error) {
 
 func write(path string, values Values) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && len(values) == 0 {
-		return nil // The units of an earlier release may not write here.
+		return nil // There is nothing to publish or to withdraw.
 	}
 	content, err := json.Marshal(values)
 	if err != nil {

@@ -62,7 +62,7 @@ func (Nftables) Replace(sets []Set) error {
 func absentSet(s Set) error {
 	key := strings.TrimRight(s.Name, "46")
 	return hints.With(fmt.Errorf("firewall.%s: table inet %s has no set %s", key, table.Name, s.Name),
-		"if an earlier release hardened this host, harden it again or remove "+key+" from node.hcl; otherwise check nftables.service")
+		"if release 0.5.0 hardened this host, harden it again or remove "+key+" from node.hcl; otherwise check nftables.service")
 }
 
 func kernelSet(s Set) *nftables.Set {

@@ -99,7 +99,7 @@ func (p *Plan) checkReset(m, active Member) error {
 	return p.giveUp(m, lost, "--keep "+active.Node.Address+" goes on without these writes, and that node keeps a copy of them")
 }
 
-// warnOfUnrecorded warns if a node was left out by a recovery of an older hostcheck, so that its log cannot be compared.
+// warnOfUnrecorded warns if a node was left out by a recovery that the stored data does not record, so that its log cannot be compared.
 func (p *Plan) warnOfUnrecorded(m, kept Member) {
 	_, recorded := kept.Result.Raft.PartedFrom(m.Result.NodeID)
 	if !recorded && !kept.Result.Raft.Lists(m.Result.NodeID) {

@@ -65,8 +65,8 @@ func shareAMember(a, b raftdata.State) bool {
 	return slices.ContainsFunc(a.Members, func(p raftdata.Peer) bool { return b.Lists(p.ID) })
 }
 
-// aloneWithoutRecord reports whether a node has become a cluster of its own, although the kept node still lists it. An
-// older hostcheck does not record where it has parted from the others.
+// aloneWithoutRecord reports whether a node has become a cluster of its own, although the kept node still lists it. Its
+// stored data may not record where it has parted from the others.
 func aloneWithoutRecord(other, kept Member) bool {
 	own := other.Result.Raft
 	isAlone := len(own.Members) == 1 && !own.Pending

@@ -24,7 +24,7 @@ type unanswered struct{ error }
 func (e unanswered) ErrorHint() string { return hints.Of(e.error) }
 
 // Fits returns an error if a node of the target's image could not take over as the active node, or if the cluster is
-// changing its seal. A token with the policy of an earlier release cannot read all the evidence. That is an error only
+// changing its seal. A cluster's stored policy may not let the token read all the evidence. That is an error only
 // if there are members without an agent, because nothing is known about those.
 func (t Target) Fits(ctx context.Context, api API, c Cluster) error {
 	if err := t.keepsSeal(ctx, api, c); err != nil {

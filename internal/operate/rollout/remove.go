@@ -81,7 +81,7 @@ func (r *run) underLock(ctx context.Context, c Cluster, old Member, attempt remo
 	}
 	err = attempt(ctx, underLock)
 	if quorum.NoAccess(err) && !locked && !d.Unlocked {
-		// Tokens with the policy of earlier releases keep working.
+		// A cluster's stored policy may not cover the lock.
 		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (see imagebuild help rollout-by-hand)", hints.Render(err)))
 		d.Unlocked = true
 		err = attempt(ctx, underLock)

@@ -86,5 +86,5 @@ func environment(root *scalinggroup.Root) []string {
 	case os.Getenv(older) != "", os.Getenv(newer) != "":
 		return nil
 	}
-	return []string{newer + "=none"} // The roots of earlier releases lack the argument.
+	return []string{newer + "=none"} // A stored root may lack the argument.
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // These arguments of the module follow from the directory's keys. A root takes each from the field of var.up with the same
-// name. The roots of earlier releases state them instead.
+// name. A stored root may state them instead.
 const (
 	recipientsArgument  = "backup_recipients"
 	revokedArgument     = "operator_revoked"

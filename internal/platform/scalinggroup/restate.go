@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
-// RestateKeys returns the steps that update the plain lists in a root of an earlier release, if they name a retired backup
+// RestateKeys returns the steps that update the plain lists in a stored root, if they name a retired backup
 // key or lack a withdrawn certificate.
 func (s *Provider) RestateKeys() ([]clusterdir.Step, error) {
 	settings, err := keys.ForNodes(s.dir)

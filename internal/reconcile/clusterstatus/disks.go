@@ -78,7 +78,7 @@ func (c *collector) openRecoveryKey(ctx context.Context, n clusterdir.Node) erro
 // checkRecipient looks for the directory's recovery key in the node's node.hcl.
 func (c *collector) checkRecipient(ctx context.Context, n clusterdir.Node) error {
 	own, err := c.recoveryRecipients()
-	if err != nil || own.Present == "" { // Directories of earlier releases have no public file.
+	if err != nil || own.Present == "" { // A stored directory may have no public file.
 		return err
 	}
 	config, err := c.run.Provider.NodeConfig(ctx, c.run, n)

@@ -142,7 +142,7 @@ func (n *Node) earlierRecord(own string, data raftdata.State) leftout.Record {
 	return record
 }
 
-// isUnlisted finds a recovery whose record is out of reach, or that an earlier release has made. It reports whether an active
+// isUnlisted finds a recovery whose record is out of reach, or that the stored data does not record. It reports whether an active
 // node lacks this node, and so many others that they could elect a leader of their own.
 func isUnlisted(ctx context.Context, j *cluster.Joiner, data raftdata.State, record leftout.Record) (bool, error) {
 	if len(data.Members) < 2 {
