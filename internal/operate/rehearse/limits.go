@@ -5,6 +5,7 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
@@ -20,12 +21,8 @@ type Node struct {
 // limits are what a node imposes on a restore.
 type limits struct {
 	listener string // settings of the server's listener
-	scratch  int64  // size of the server's temporary directory; 0: it is on the data partition
 	room     int64  // 0: unknown
 }
-
-// oldScratch is the size of /tmp, where the server unpacks a snapshot in images from before the parameter upload_timeout.
-const oldScratch = 64 << 20
 
 // limits derives the limits from the parameters, as hostcheck configure does on the node.
 func (n Node) limits() (limits, error) {
@@ -39,22 +36,19 @@ func (n Node) limits() (limits, error) {
 			n.Parameters[p.Name] = p.Default
 		}
 	}
-	l, timeout := limits{room: n.Room}, n.Parameters[node.UploadTimeoutParameter]
+	timeout := n.Parameters[node.UploadTimeoutParameter]
+	if timeout == "" { // Every image since [feature.Oldest] has the parameter.
+		return limits{}, feature.Level(0).Check("the image")
+	}
+	l := limits{room: n.Room}
 	for name, value := range node.ListenerLimits(timeout) {
 		l.listener += fmt.Sprintf("%s = %q\n", name, value)
-	}
-	if timeout == "" {
-		l.scratch = oldScratch
 	}
 	return l, nil
 }
 
 // allow returns an error if a restore that has succeeded on this machine would not have fitted on a node.
 func (l limits) allow(r restore.Result) error {
-	if l.scratch > 0 && r.Unpacked > l.scratch {
-		return hints.With(fmt.Errorf("a node of this image cannot restore the backup: it unpacks to %s, and the server's temporary directory has %s",
-			restore.Size(r.Unpacked), restore.Size(l.scratch)), "bake the image again with this version of Strongroom")
-	}
 	if l.room > 0 && r.Room > l.room {
 		return hints.With(fmt.Errorf("a node cannot restore the backup: that needs up to %s, and its data partition has %s",
 			restore.Size(r.Room), restore.Size(l.room)), "give the nodes a larger disk")
