@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -79,12 +82,9 @@ func (f *labUpFlags) writeDirectory(c *cobra.Command) error {
 		return err
 	}
 	if !bake.IsGiven(dir) {
-		say := sayTo(c.ErrOrStderr())
-		advice, err := image.Init(c.Context(), dir, f.nodes, holder.NewIdentity("", terminalUI(c.Context(), say)))
-		if err != nil {
+		if err := f.runInit(c, image); err != nil {
 			return err
 		}
-		say(strings.Join(append([]string{fmt.Sprintf("Wrote %s.", dir)}, advice...), "\n"))
 	}
 	if err := image.Link(dir); err != nil {
 		return err
@@ -96,5 +96,22 @@ func (f *labUpFlags) writeDirectory(c *cobra.Command) error {
 	if size := provider.Cluster().Size; c.Flags().Changed("nodes") && size != f.nodes {
 		return hints.With(fmt.Errorf("the lab in %s was started with --nodes %d", dir, size), "first remove it with `imagebuild lab remove`")
 	}
+	return nil
+}
+
+func (f *labUpFlags) runInit(c *cobra.Command, image lab.GivenImage) error {
+	dir := clusterOf(c).dir
+	if err := os.MkdirAll(filepath.Dir(string(dir)), 0o700); err != nil {
+		return err
+	}
+	say := sayTo(c.ErrOrStderr())
+	result, err := scaffold.Init(c.Context(), scaffold.Request{
+		Dir: dir, Platforms: []clusterdir.Platform{image}, Flags: image.InitFlags(f.nodes),
+		Identity: holder.NewIdentity("", terminalUI(c.Context(), say)),
+	})
+	if err != nil {
+		return err
+	}
+	say(strings.Join(append([]string{fmt.Sprintf("Wrote %s.", dir)}, result.Advice...), "\n"))
 	return nil
 }

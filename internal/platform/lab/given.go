@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,9 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
-	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
@@ -73,18 +70,10 @@ func (g GivenImage) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 	return draft(s, layout)
 }
 
-// Init writes the directory of a lab that runs the image, as imagebuild init would. It returns init's advice.
-func (g GivenImage) Init(ctx context.Context, dir clusterdir.Directory, nodes int, identity *holder.Identity) ([]string, error) {
-	if err := os.MkdirAll(filepath.Dir(string(dir)), 0o700); err != nil {
-		return nil, err
-	}
+// InitFlags returns the flags of imagebuild init for a lab that runs the image.
+func (g GivenImage) InitFlags(nodes int) map[string][]string {
 	server, _, _ := strings.Cut(g.manifest.Profile, "/")
-	flags := map[string][]string{"platform": {g.Name()}, "cluster": {"lab"}, "server": {server}, "nodes": {strconv.Itoa(nodes)}}
-	result, err := scaffold.Init(ctx, scaffold.Request{Dir: dir, Platforms: []clusterdir.Platform{g}, Flags: flags, Identity: identity})
-	if err != nil {
-		return nil, err
-	}
-	return result.Advice, nil
+	return map[string][]string{"platform": {g.Name()}, "cluster": {"lab"}, "server": {server}, "nodes": {strconv.Itoa(nodes)}}
 }
 
 // Link lets a directory find the image's files. It refuses a directory that was written for another image.

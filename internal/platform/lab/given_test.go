@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -34,10 +35,12 @@ func bakeOutput(t *testing.T, change func(*image.Result)) string {
 func TestDirectoryOfAGivenImage(t *testing.T) {
 	home := clusterdir.Directory(t.TempDir())
 	write(t, home, "key", []byte(must.Get(age.GenerateX25519Identity()).String()))
-	dir := clusterdir.Directory(home.Path("state/image-lab"))
+	dir := clusterdir.Directory(home.Path("image-lab"))
 	output := bakeOutput(t, func(*image.Result) {})
 	given := must.Get(OpenImage(output))
-	must.Get(given.Init(t.Context(), dir, 2, holder.NewIdentity(home.Path("key"), nil)))
+	must.Get(scaffold.Init(t.Context(), scaffold.Request{
+		Dir: dir, Platforms: []clusterdir.Platform{given}, Flags: given.InitFlags(2), Identity: holder.NewIdentity(home.Path("key"), nil),
+	}))
 	must.NoError(t, given.Link(dir))
 
 	var names []string
