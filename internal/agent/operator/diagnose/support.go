@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
@@ -38,7 +39,7 @@ type SupportResult struct {
 // supportFiles is the closed list of the files that are copied. A node need not have all of them.
 var supportFiles = []struct{ name, path string }{
 	{"report.json", "/run/hostcheck/report.json"},
-	{"configure-error.txt", "/run/hostcheck/configure-error"},
+	{"configure-error.txt", check.ConfigureErrorPath},
 	{"node.hcl", "/run/hostcheck/node.hcl"},
 	{"snapshot.json", "/run/hostcheck/snapshot.json"},
 	{"os-release.txt", "/usr/lib/os-release"},
@@ -83,7 +84,7 @@ func (c Collector) collect(ctx context.Context, call *worker.Call, _ struct{}) (
 		}
 		send(f.name, func(_ context.Context, w io.Writer) error {
 			if err == nil {
-				_, err = io.WriteString(w, redact(f.name, string(content)))
+				_, err = io.WriteString(w, redact(f.path, content))
 			}
 			return err
 		})
@@ -94,14 +95,16 @@ func (c Collector) collect(ctx context.Context, call *worker.Call, _ struct{}) (
 }
 
 // redact leaves the node's own JSON as it is: it contains no secrets, and must remain valid.
-func redact(name, content string) string {
-	switch filepath.Ext(name) {
-	case ".json":
-		return content
-	case ".hcl":
-		return secrets.Redact(content)
+func redact(path string, content []byte) string {
+	switch {
+	case path == check.ConfigureErrorPath: // The escapes of its JSON would hide a secret from the patterns.
+		return secrets.RedactMessage(check.DecodeConfigureFailure(content).Text) + "\n"
+	case filepath.Ext(path) == ".json":
+		return string(content)
+	case filepath.Ext(path) == ".hcl":
+		return secrets.Redact(string(content))
 	}
-	return secrets.RedactMessage(content)
+	return secrets.RedactMessage(string(content))
 }
 
 func writeAddresses(_ context.Context, w io.Writer) error {

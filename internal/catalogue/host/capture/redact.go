@@ -4,6 +4,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
@@ -25,6 +26,9 @@ func redactFile(p string, b []byte) []byte {
 		}
 	}
 	text := string(b)
+	if p == check.ConfigureErrorPath { // The escapes of its JSON would hide a secret from the patterns.
+		text = check.DecodeConfigureFailure(b).Text
+	}
 	if secrets.IsHistory(p) {
 		text = secrets.RedactHistory(text)
 	}

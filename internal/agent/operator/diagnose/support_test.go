@@ -1,0 +1,17 @@
+package diagnose
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+)
+
+func TestTheErrorOfConfigureIsRedactedAsText(t *testing.T) {
+	record := check.EncodeConfigureFailure(hints.With(errors.New(`refused: password="planted value"`), "correct it"))
+	got := redact(check.ConfigureErrorPath, record)
+	if want := "refused: password=\"[redacted]\"\n  hint: correct it\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
