@@ -247,10 +247,10 @@ func (w *watch) retire(ctx context.Context, waiting chan error, delayUseless *at
 	return false
 }
 
-// report skips repetitions.
 // describe returns an error with its hints on one line.
 func describe(err error) string { return strings.TrimSuffix(hints.Line(err)+"; "+hints.Of(err), "; ") }
 
+// report skips repetitions.
 func (w *watch) report(state State, reason string) {
 	s := Status{state, reason}
 	if s == w.status {

@@ -6,11 +6,11 @@
 //
 // systemd runs hostcheck for each of these, in this order:
 //
-//  1. [PrepareNetwork] writes the network's configuration, before the network starts.
-//  2. [Run] performs [steps]. That table, in steps.go, is the place to begin reading.
-//  3. [Recover] makes a recovery key, if the encrypted partitions are still to be created.
+//  1. hostcheck-network.service: [PrepareNetwork] writes the network's configuration, before the network starts.
+//  2. hostcheck-configure.service: [RunAndRecord] calls [Run], which performs [steps]. Begin with that table, in steps.go.
+//  3. strongroom-recovery.service: [Recover] makes a recovery key, if the encrypted partitions are still to be created.
 //
-// While the server runs, a timer calls [Renew] and [RefreshExpiry].
+// While the server runs, hostcheck-renew.service calls [Renew] and [RefreshExpiry].
 //
 // # A reload
 //
@@ -38,6 +38,6 @@
 //	renewer            renew.go           the replacement of those files while the services run
 //	lister             expiry*.go         the list of what expires
 //
-// The steps themselves are in run.go, certificatechecks.go, complete.go (what only this machine can add to node.hcl) and
-// diagnosis.go (what explains a failure). The files migrate_*.go read what old releases have stored.
+// The steps themselves are in run.go, certificatechecks.go, nodeid.go, complete.go (what only this machine can add to
+// node.hcl) and diagnosis.go (what explains a failure). The files migrate_*.go read what old releases have stored.
 package configure

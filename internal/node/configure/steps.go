@@ -34,7 +34,7 @@ var steps = []struct {
 	modes     mode
 	onFailure onFailure
 }{
-	// Choose node.hcl, and the credentials that go with it.
+	// Choose node.hcl, and the credentials that go with it. "Previous" is what was in use when a reload began.
 	{(*run).forgetPrevious, booting, rescue},
 	{(*run).copyPrevious, trying | returning, rescue}, // A trial changes nothing before its way back is safe.
 	{(*run).chooseAtBoot, booting, rescue},
