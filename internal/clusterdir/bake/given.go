@@ -51,33 +51,49 @@ func workForGiven(dir clusterdir.Directory) Work {
 	return Work{Image: given, Steps: []clusterdir.Step{{Title: "Find the lab's image.", Check: refuse, Do: refuse}}}
 }
 
-// givenServer copies the server out of a given image into the cache.
-func givenServer(ctx context.Context, dir clusterdir.Directory) (path string, err error) {
+// givenProgram is the server of a given image, and its place in the cache.
+type givenProgram struct {
+	image.Binary
+	architecture, cached string
+}
+
+func (p givenProgram) isCached() bool {
+	sum, _ := programDigest(p.architecture, p.cached) // A missing file has no digest.
+	return sum == p.SHA256
+}
+
+func readGivenProgram(dir clusterdir.Directory) (p givenProgram, _ error) {
 	content, err := text.ReadFile(dir.Path(GivenFile))
 	if err != nil {
-		return "", err
+		return p, err
 	}
 	var manifest image.Result
 	if err := json.Unmarshal(content, &manifest); err != nil {
-		return "", fmt.Errorf("%s: %w", dir.Path(GivenFile), err)
+		return p, fmt.Errorf("%s: %w", dir.Path(GivenFile), err)
 	}
 	id, _, _ := strings.Cut(manifest.Profile, "/")
 	product, err := server.Find(id)
 	if err != nil {
-		return "", err
+		return p, err
 	}
-	program := image.Binary{Path: product.Binary}
+	p = givenProgram{Binary: image.Binary{Path: product.Binary}, architecture: manifest.Architecture}
 	for _, installed := range manifest.Binaries {
-		if installed.Path == program.Path {
-			program.SHA256 = installed.SHA256
+		if installed.Path == p.Path {
+			p.SHA256 = installed.SHA256
 		}
 	}
-	if !sha256Form.MatchString(program.SHA256) {
-		return "", fmt.Errorf("%s has no digest of %s", dir.Path(GivenFile), program.Path)
+	if !sha256Form.MatchString(p.SHA256) {
+		return p, fmt.Errorf("%s has no digest of %s", dir.Path(GivenFile), p.Path)
 	}
-	path = filepath.Join(cacheDir(dir, "programs"), program.SHA256, filepath.Base(program.Path))
-	if sum, _ := programDigest(manifest.Architecture, path); sum == program.SHA256 {
-		return path, nil
+	p.cached = filepath.Join(cacheDir(dir, "programs"), p.SHA256, filepath.Base(p.Path))
+	return p, nil
+}
+
+// givenServer copies the server out of a given image into the cache.
+func givenServer(ctx context.Context, dir clusterdir.Directory) (path string, err error) {
+	p, err := readGivenProgram(dir)
+	if err != nil || p.isCached() {
+		return p.cached, err
 	}
-	return path, extractProgram(ctx, dir.Path(clusterdir.ImageDir), program, path)
+	return p.cached, extractProgram(ctx, dir.Path(clusterdir.ImageDir), p.Binary, p.cached)
 }
