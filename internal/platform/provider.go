@@ -91,6 +91,8 @@ type Group struct {
 	WasRebalanced bool
 	// FromRecord means that the platform could not be asked, so that the listing may lack machines.
 	FromRecord bool
+	// CopyRecord updates the directory's copy of the platform's record, which another computer may have changed. It may be nil.
+	CopyRecord func() error
 
 	// Renew keeps up what a machine needs to boot. It runs even while the cluster is down.
 	Renew []clusterdir.Step

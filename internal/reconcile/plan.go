@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // plan is the work of one round.
@@ -15,6 +16,7 @@ type plan struct {
 	observation // from which the plan was made
 	actions     []Action
 	guard       *Guard
+	group       *platform.Group // nil if an inventory names each machine
 	warnings    []string
 	// blocked says why the plan does not lead to the intended state. It may be nil.
 	blocked error

@@ -53,7 +53,7 @@ func (p *planner) plan() *plan {
 	case p.replacesKeys && cmp.Or(p.stale, p.losesShares, torn) == nil:
 		return p.planIn(replacingKeys, nil)
 	case len(p.restore) > 0 && blocked != nil:
-		return &plan{observation: p.observation, blocked: blocked}
+		return &plan{observation: p.observation, group: p.machines.Group, blocked: blocked}
 	case len(p.restore) > 0:
 		return p.planIn(restoring, nil)
 	case torn != nil:
@@ -83,7 +83,7 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 	}
 	made := &plan{observation: p.observation, actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked,
 		stale: p.stale, image: p.image.Image, contradictions: p.due.Contradictions, uses: p.usedOptions(), reverts: p.reverts,
-		confirmsSeal: p.confirmsSeal(), stepsDone: len(p.earlier.done)}
+		group: p.machines.Group, confirmsSeal: p.confirmsSeal(), stepsDone: len(p.earlier.done)}
 	hasMachines := len(p.machines.PowerOn) > 0 || slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
 	made.createsAll = p.isFirstStart() && p.machines.startsMachines() && !hasMachines
 	made.changes = p.describeChanges(made.privilege() == apply)

@@ -195,6 +195,9 @@ func (u *up) keepFindings(p *plan) error {
 	u.Image = p.image
 	u.reverts = p.reverts
 	u.contradictions = p.contradictions
+	if p.group != nil && p.group.CopyRecord != nil && !u.DryRun {
+		_ = p.group.CopyRecord() // A read-only directory does without.
+	}
 	return u.recordSeal(p)
 }
 

@@ -34,7 +34,6 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	if err != nil {
 		return platform.Listing{}, err
 	}
-	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
 	p := s.newDriver(r, v, seen)
 	p.wanted, err = p.target(seen.record, v, image)
 	if err != nil {
@@ -185,6 +184,7 @@ func (p *driver) checkNamesToReplace() error {
 func (p *driver) group() *platform.Group {
 	g := &platform.Group{Zones: p.account.Zones(), WasRebalanced: p.seen.Spread == p.wanted, FromRecord: p.seen.offline != nil,
 		ConfigMayChange: p.configMayChange(), Rollout: p.rollout, Check: p.check}
+	g.CopyRecord = func() error { return p.copyRecord(p.seen.record) }
 	if p.lacksStore() {
 		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Create the store for Terraform's state.", Do: p.createStore})
 	}

@@ -166,6 +166,20 @@ func TestPlatformSuite(t *testing.T) {
 	})
 }
 
+func TestPlanningLeavesTheCopyOfTheRecordToUp(t *testing.T) {
+	s := newCluster(t, "a1", "b1", "c1")
+	copied := s.run.Dir.Path(RecordObject)
+	must.NoError(t, os.Remove(copied))
+	plan := s.plan()
+	if _, err := os.Stat(copied); !errors.Is(err, os.ErrNotExist) {
+		t.Fatalf("planning has written %s: %v", RecordObject, err)
+	}
+	must.NoError(t, plan.Group.CopyRecord())
+	if got := s.read(RecordObject); got != string(s.account.notes) {
+		t.Errorf("the copy is %s", got)
+	}
+}
+
 func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
 	s := newCluster(t, "a1", "b1", "c1")
 	s.role = operator.Reader
