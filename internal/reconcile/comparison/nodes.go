@@ -30,7 +30,8 @@ func WithOtherImage(r *clusterdir.Run, v clusterdir.View, image clusterdir.Image
 	return v.Select(func(n clusterdir.Node) bool { return Stays(r, v, n) && n.RootHash() != "" && !image.RunsOn(n) })
 }
 
-// WithOtherConfig returns the nodes for which a reload of node.hcl is due.
+// WithOtherConfig returns the nodes for which a reload of node.hcl is due. A node reports only the digest of the
+// file in effect, so that is compared with the digest of the file that the platform derives from the directory.
 func WithOtherConfig(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Node, error) {
 	var outdated []clusterdir.Node
 	for _, n := range v.Select(clusterdir.Node.Answers) {
