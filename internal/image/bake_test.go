@@ -115,7 +115,7 @@ func bake(t *testing.T, spec Spec) Result {
 	t.Helper()
 	a := open(t, spec)
 	if err := run(t, a); err != nil {
-		t.Fatal(err)
+		t.Fatal(hints.Render(err))
 	}
 	return a.Result()
 }

@@ -216,7 +216,7 @@ func TestStagingProcess(t *testing.T) {
 	output, version, force := arguments[0], arguments[1], arguments[2] == "true"
 	s, err := openStaging(output, testWriter(version), force, quiet)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal(hints.Render(err))
 	}
 	prepare(t, s, version)
 	time.Sleep(time.Duration(rand.IntN(20)) * time.Millisecond)
@@ -224,7 +224,7 @@ func TestStagingProcess(t *testing.T) {
 		t.Fatalf("another bake wrote %s here", got)
 	}
 	if err := errors.Join(s.publish(force, quiet), s.close()); err != nil {
-		t.Fatal(err)
+		t.Fatal(hints.Render(err))
 	}
 }
 

@@ -97,7 +97,7 @@ const configFormat = `api_addr     = "http://%[1]s"
 cluster_addr = "https://127.0.0.1:0"
 storage "raft" {
   path                   = %[2]q
-  node_id                = "restore test"
+  node_id                = "rehearsal"
   performance_multiplier = 1
 }
 listener "tcp" {

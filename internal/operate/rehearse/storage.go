@@ -17,8 +17,8 @@ import (
 const (
 	// withoutQuorum makes the server one of two voters. Nothing can listen at port 0, so it never wins an election. Only an
 	// active node opens audit devices, loads secrets engines, revokes leases and rotates passwords.
-	withoutQuorum = `[{"id": "restore test", "address": "127.0.0.1:0"}, {"id": "nobody", "address": "127.0.0.2:0"}]`
-	alone         = `[{"id": "restore test", "address": "127.0.0.1:0"}]`
+	withoutQuorum = `[{"id": "rehearsal", "address": "127.0.0.1:0"}, {"id": "nobody", "address": "127.0.0.2:0"}]`
+	alone         = `[{"id": "rehearsal", "address": "127.0.0.1:0"}]`
 )
 
 func (s *server) setVoters(peers string) error {
