@@ -138,14 +138,6 @@ func (p *Plan) checkCopies() error {
 	return nil
 }
 
-// replaced returns the nodes that do not go on with their present data.
-func (p Plan) replaced() []Member {
-	if p.Action == messages.Undo {
-		return p.Recover
-	}
-	return p.Reset
-}
-
 // setsAside reports whether a node keeps its data as a copy when it is reset. That needs no room, so writes that exist
 // nowhere else are kept even with NoCopy.
 func (p Plan) setsAside(m Member) bool {
