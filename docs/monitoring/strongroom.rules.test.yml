@@ -621,7 +621,7 @@ tests:
               summary: Nothing is written to the audit file of n1
               description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation. See imagebuild help audit-devices."
 
-  # A root token is used on one node, made on another. The counter of a third was already there.
+  # A root token is used on one node, made on another. The counter of a third was already there. A fourth finds a new one.
   - interval: 1m
     input_series:
       - {series: 'hostcheck_root_token_uses_total{instance="n1"}', values: '0x5 1x30'}
@@ -629,6 +629,7 @@ tests:
       - {series: 'hostcheck_root_token_uses_total{instance="n2"}', values: '0x35'}
       - {series: 'hostcheck_root_token_made_total{instance="n2"}', values: '0x5 1x30'}
       - {series: 'hostcheck_root_token_uses_total{instance="n3"}', values: '7x35'}
+      - {series: 'hostcheck_drift_total{instance="n4", check="api-root-tokens-none"}', values: '0x5 1x30'}
     alert_rule_test:
       - {alertname: StrongroomRootTokenUsed, eval_time: 5m}
       - alertname: StrongroomRootTokenUsed
@@ -638,6 +639,8 @@ tests:
             exp_annotations: {summary: A root token was used or created on n1, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
           - exp_labels: {severity: critical, instance: n2}
             exp_annotations: {summary: A root token was used or created on n2, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
+          - exp_labels: {severity: critical, instance: n4}
+            exp_annotations: {summary: A root token was used or created on n4, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
       - {alertname: StrongroomRootTokenUsed, eval_time: 30m}
 
   # The first refusal of its kind, a further one, an old one behind a silent agent, and a restart that the quorum forbids.

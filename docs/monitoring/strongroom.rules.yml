@@ -449,7 +449,10 @@ groups:
           description: "Its audit partition was full, and the server would have stopped. Run imagebuild snapshot fetch now, and repair or add a bucket: see imagebuild help audit-copies."
 
       - alert: StrongroomRootTokenUsed
-        expr: increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0
+        # The audit log of Vault 2 does not show that the key holders have completed a root token, but the control finds it.
+        expr: >-
+          increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0
+          or sum without (check) (increase(hostcheck_drift_total{check="api-root-tokens-none"}[15m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "A root token was used or created on {{ or $labels.node $labels.instance }}"
