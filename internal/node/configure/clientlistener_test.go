@@ -269,7 +269,7 @@ func TestNodesShareANameAndOneBindingByACME(t *testing.T) {
 	untrusting := orderingNode(t, a, secrets)
 	put(t, untrusting.o.Credentials, "strongroom.listener.ca", string(a.ca))
 	untrusting.configure()
-	if _, err := untrusting.renew(); !strings.Contains(fmt.Sprint(err), "add the CA of its certificate to client_listener.ca") {
+	if _, err := untrusting.renew(); !strings.Contains(hints.Render(err), "add the CA of its certificate to client_listener.ca") {
 		t.Errorf("got %v, want a hint that keeps the company's CA out of tls.ca", err)
 	}
 }
