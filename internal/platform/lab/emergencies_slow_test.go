@@ -185,7 +185,7 @@ func (e *emergency) damageData() {
 	e.followUntil("snapshot restore")
 
 	e.generateRootToken()
-	e.prometheus.Await(e.t, rootTokenUsed, 3*time.Minute)
+	e.prometheus.Await(e.t, rootTokenUsed, 8*time.Minute) // The agent reuses an answer for five minutes.
 	e.steps[0].Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id).Replace(e.steps[0].Text)
 	e.followNext()
 	e.types("imagebuild status prod || true", "older key shares")
