@@ -38,13 +38,15 @@ type answer struct {
 // lasts returns how long the answer is reused. A failed question is repeated at once, and then at intervals that double.
 func (r answer) lasts(standby bool) time.Duration {
 	steady := r.at.Sub(r.since)
-	if r.err != nil {
+	autopilot, isAutopilot := r.value.(Autopilot)
+	mayBeNew := isAutopilot && autopilot.Voters == 1 // The bootstrap is about to configure autopilot.
+	if r.err != nil || mayBeNew {
 		return min(steady, askInterval)
 	}
 	interval := askInterval
 	if standby {
 		interval = standbyInterval
-		if autopilot, ok := r.value.(Autopilot); ok && !autopilot.Healthy { // which usually passes, as after a join
+		if isAutopilot && !autopilot.Healthy { // which usually passes, as after a join
 			interval = min(max(steady, askInterval), standbyInterval)
 		}
 	}
