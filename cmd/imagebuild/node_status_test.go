@@ -21,7 +21,11 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 	t.Setenv(nodeclient.ContextVariable, "")
 	expect := func(command string, code int, want ...string) {
 		t.Helper()
-		got, stdout, stderr := cli(append([]string{"node"}, strings.Fields(command)...)...)
+		words := strings.Fields(command)
+		if words[0] != "certificate" {
+			words = append([]string{"node"}, words...)
+		}
+		got, stdout, stderr := cli(words...)
 		for _, w := range want {
 			if got != code || !strings.Contains(stdout+stderr, w) || strings.Contains(stdout+stderr, "\x1b") {
 				t.Fatalf("%s: want exit status %d and %q, got %d:\n%s%s", command, code, w, got, stdout, stderr)
@@ -29,12 +33,12 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 		}
 	}
 	expect("status", exitFailure, "there is no context")
-	expect("ca create ca", exitOK, "Created")
-	expect("ca create ca", exitOK, "Kept")
-	expect("ca issue ca --name holder --role root --lifetime 30 -o holder.pem", exitUsage, "not a role", "not a duration")
-	expect("ca issue ca --name holder --role reader --lifetime 9999d -o holder.pem", exitFailure, "outlive the CA")
-	expect("ca issue ca --name holder --role reader -o holder.pem", exitOK, "serial number")
-	expect("ca issue ca --name holder --role admin -o holder.pem", exitFailure, "--force")
+	expect("certificate create-operator-ca ca", exitOK, "Created")
+	expect("certificate create-operator-ca ca", exitOK, "Kept")
+	expect("certificate issue ca --name holder --role root --lifetime 30 -o holder.pem", exitUsage, "not a role", "not a duration")
+	expect("certificate issue ca --name holder --role reader --lifetime 9999d -o holder.pem", exitFailure, "outlive the CA")
+	expect("certificate issue ca --name holder --role reader -o holder.pem", exitOK, "serial number")
+	expect("certificate issue ca --name holder --role admin -o holder.pem", exitFailure, "a renewal does not change")
 
 	site := operatortest.NewSite(t)
 	var err error
