@@ -43,6 +43,7 @@ type answer struct {
 	JSON   json.RawMessage   `json:"json,omitempty"`
 	Text   string            `json:"text,omitempty"`
 	Error  string            `json:"error,omitempty"`
+	Hint   string            `json:"hint,omitempty"`
 }
 
 // Recording keeps the answers that a check receives, or replays them. It is safe for concurrent use. With a nil
@@ -89,7 +90,7 @@ func (rec *Recording) Transport(next http.RoundTripper) http.RoundTripper {
 		}
 		response, err := rec.send(q, r, next)
 		if err != nil {
-			rec.add(answer{question: q, Error: hints.Render(err)}, nil)
+			rec.add(answer{question: q, Error: err.Error(), Hint: hints.Of(err)}, nil)
 		}
 		return response, err
 	})
@@ -159,7 +160,7 @@ func Observe[T any](rec *Recording, name string, look func() (T, error)) (T, err
 	}
 	value, err := look()
 	if err != nil {
-		rec.add(answer{question: q, Error: hints.Render(err)}, nil)
+		rec.add(answer{question: q, Error: err.Error(), Hint: hints.Of(err)}, nil)
 		return value, err
 	}
 	encoded, err := json.Marshal(value)

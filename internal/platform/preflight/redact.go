@@ -102,6 +102,7 @@ func (x *redactor) answer(a answer) answer {
 	a.JSON = x.body(a.JSON)
 	a.Text = x.text(a.Text)
 	a.Error = x.text(a.Error)
+	a.Hint = x.text(a.Hint)
 	for name, value := range a.Header {
 		if isSecretName(name) {
 			value = Redacted

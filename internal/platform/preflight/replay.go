@@ -65,7 +65,7 @@ func (rec *Recording) next(q question) (answer, error) {
 		rec.waiting[q] = answers[1:]
 	}
 	if answers[0].Error != "" {
-		return answer{}, errors.New(answers[0].Error)
+		return answer{}, hints.With(errors.New(answers[0].Error), answers[0].Hint)
 	}
 	return answers[0], nil
 }
