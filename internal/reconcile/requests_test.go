@@ -64,10 +64,11 @@ func (u *up) serveView(t *testing.T, v clusterdir.View) []atomic.Int32 {
 		n.Status.Certificate.NotBefore = time.Now()
 		n.Status.GateOpen = true
 		n.Status.Image.FeatureLevel = feature.Current
-		started := site.Start(n.Name, worker.Handlers{operator.Status: func(context.Context, *worker.Call) (any, error) {
+		status := func(context.Context, *worker.Call) (any, error) {
 			requests[i].Add(1)
 			return n.Status, nil
-		}})
+		}
+		started := site.Start(n.Name, worker.Handlers{operator.Status: status, operator.RequestCertificate: refuseToMakeAKey})
 		cluster.location.Nodes = append(cluster.location.Nodes, started.Address)
 	}
 	path := site.ContextFile(site.Issue(operator.Admin))
@@ -78,6 +79,10 @@ func (u *up) serveView(t *testing.T, v clusterdir.View) []atomic.Int32 {
 	u.Provider = cluster
 	u.Access = connected{u.Access, path}
 	return requests
+}
+
+func refuseToMakeAKey(context.Context, *worker.Call) (any, error) {
+	return nil, &operator.Error{Code: operator.Refused, Message: `this node does not make its own key, because its node.hcl has no issuer "cluster"`}
 }
 
 func TestViewAndCheckOfTheCATakeOneStatusRequestPerNode(t *testing.T) {
@@ -107,7 +112,7 @@ func TestFailingOffersEndAndAskOtherNodesOnlyBeforeAndAfter(t *testing.T) {
 			t.Errorf("the standby has got %d status requests", got)
 		}
 	}
-	if strings.Count(said, "gets no share") != 1 || !strings.Contains(said, u.Dir.Command("unseal")) {
+	if strings.Count(said, "gets no share from you") != 1 || !strings.Contains(said, u.Dir.Command("unseal")) {
 		t.Errorf("up has said %q", said)
 	}
 }

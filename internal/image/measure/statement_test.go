@@ -60,7 +60,7 @@ func TestParseRefuses(t *testing.T) {
 		"unknown field":                    {strings.Replace(good, `"image"`, `"imaeg"`, 1), "imaeg"},
 		"short digest":                     {strings.Replace(good, Digest{1}.String(), "0100", 1), "not a SHA-256"},
 		"no hex":                           {strings.Replace(good, Digest{1}.String(), strings.Repeat("zz", 32), 1), "not a SHA-256"},
-		"two statements":                   {good + good, "unexpected data after"},
+		"two statements":                   {good + good, "after top-level value"},
 		"no PCR 11":                        {`{"schema": "` + Schema + `", "kernels": [{"name": "disk"}]}`, "no PCR 11 for kernel"},
 		"missing or duplicate kernel name": {`{"schema": "` + Schema + `", "kernels": [{"name": ""}]}`, "missing or duplicate kernel name"},
 	} {

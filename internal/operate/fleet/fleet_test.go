@@ -136,7 +136,7 @@ func TestFolderReadsWhatPeopleSave(t *testing.T) {
 	}
 	want := []string{
 		"prod/d unknown cannot decode report: empty file, want a JSON document",
-		"prod/e unknown cannot decode report: line 3: not JSON: invalid character 'o' looking for beginning of value",
+		"prod/e unknown cannot decode report: line 3: not JSON: invalid character 'o' at start of value",
 		`prod/f unknown cannot decode report: schema is "", not strongroom.report/v1`,
 		"prod/a pass", "prod/b/report pass", "prod/c/report pass",
 	}

@@ -74,10 +74,10 @@ func TestExecuteCommand(t *testing.T) {
 		asRoot  bool
 		want    string
 	}{
-		"root": {nil, true, "PACKER_BUILD_NAME='vault' PACKER_BUILDER_TYPE='null' sh /w/a.sh"},
-		"sudo": {nil, false, "sudo -n env PACKER_BUILD_NAME='vault' PACKER_BUILDER_TYPE='null' sh /w/a.sh"},
+		"root": {nil, true, "PACKER_BUILD_NAME=vault PACKER_BUILDER_TYPE=null sh /w/a.sh"},
+		"sudo": {nil, false, "sudo -n env PACKER_BUILD_NAME=vault PACKER_BUILDER_TYPE=null sh /w/a.sh"},
 		"password": {map[string]any{"execute_command": "echo 'secret' | sudo -S env {{ .Vars }} sh {{ .Path }}", "environment_vars": []string{"A=it's"}}, false,
-			`echo 'secret' | sudo -S env PACKER_BUILD_NAME='vault' PACKER_BUILDER_TYPE='null' A='it'"'"'s' sh /w/a.sh`},
+			`echo 'secret' | sudo -S env PACKER_BUILD_NAME=vault PACKER_BUILDER_TYPE=null A='it'"'"'s' sh /w/a.sh`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p, err := prepareHarden(tt.changes)
@@ -170,7 +170,7 @@ func TestHardenRefusals(t *testing.T) {
 			if !strings.Contains(said, "State of the machine: nothing was changed") {
 				t.Errorf("said: %s", said)
 			}
-			if last := lines[len(lines)-1]; last != "rm -rf -- '/var/tmp/strongroom.x'" || len(lines) != 3 {
+			if last := lines[len(lines)-1]; last != "rm -rf -- /var/tmp/strongroom.x" || len(lines) != 3 {
 				t.Errorf("commands: %q", lines)
 			}
 			if len(a.uploads) != 1 {

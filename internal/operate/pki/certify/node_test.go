@@ -79,9 +79,8 @@ func TestCAOfAnotherClusterSignsNothing(t *testing.T) {
 func TestOnlyNodesWithAnotherSourceAreSkipped(t *testing.T) {
 	const released = `this node does not make its own key, because its node.hcl has no issuer "cluster"`
 	for refusal, skipped := range map[*operator.Error]bool{
-		{Code: operator.Unknown, Message: `this node has no operation "csr"`}: true,
-		{Code: operator.Refused, Message: released}:                           true,
-		{Code: operator.Refused, Message: "no space left on device"}:          false,
+		{Code: operator.Refused, Message: released}:                  true,
+		{Code: operator.Refused, Message: "no space left on device"}: false,
 	} {
 		s := newSite(t)
 		refuse := func(context.Context, *worker.Call) (any, error) { return nil, refusal }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 )
@@ -17,7 +18,7 @@ func TestPublishWaitsUntilTheParameterIsValidated(t *testing.T) {
 
 	server.Validating = 1 << 30
 	_, err := awspublish.Publish(t.Context(), clients(server), c, r)
-	if err == nil || !strings.Contains(err.Error(), "has not accepted") || !strings.Contains(err.Error(), "ec2:DescribeImages") {
+	if err == nil || !strings.Contains(err.Error(), "has not accepted") || !strings.Contains(hints.Render(err), "ec2:DescribeImages") {
 		t.Errorf("a value that is never accepted: %v", err)
 	}
 	if len(server.Images) != 1 {
