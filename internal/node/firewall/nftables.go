@@ -139,8 +139,9 @@ func withAddresses(sets []Set, addresses []netip.Addr) []Set {
 	for i, s := range out {
 		all := slices.Clone(s.Ranges)
 		for _, a := range addresses {
-			if a = a.Unmap().WithZone(""); a.Is6() == s.IPv6 {
-				all = append(all, Range{a, a})
+			plain := a.Unmap().WithZone("")
+			if plain.Is6() == s.IPv6 {
+				all = append(all, Range{plain, plain})
 			}
 		}
 		out[i].Ranges = union(all)

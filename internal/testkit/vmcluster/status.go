@@ -24,7 +24,8 @@ func (c *Cluster) Status(ctx context.Context) lab.Status {
 	peers, err := c.Peers(ctx)
 	known := err == nil
 	if autopilot, err := c.Autopilot(ctx); err == nil {
-		s.Healthy, s.FailureTolerance = autopilot.Healthy, autopilot.FailureTolerance
+		s.Healthy = autopilot.Healthy
+		s.FailureTolerance = autopilot.FailureTolerance
 	}
 	var group sync.WaitGroup
 	for i, m := range c.members {

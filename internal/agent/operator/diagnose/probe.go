@@ -140,7 +140,8 @@ func (p Prober) destination(ctx context.Context, d node.Destination, clusterCA s
 	}
 	through, err := proxyFor(d)
 	if err != nil {
-		a.Step, a.Problem = "proxy", hints.Render(err)
+		a.Step = "proxy"
+		a.Problem = hints.Render(err)
 		return []Attempt{a}
 	}
 	host := d.Host
