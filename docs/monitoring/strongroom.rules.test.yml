@@ -636,11 +636,11 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: A root token was used or created on n1, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
+            exp_annotations: {summary: A root token was used or created on n1, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done, and the control api-root-tokens-none whether it still exists. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
           - exp_labels: {severity: critical, instance: n2}
-            exp_annotations: {summary: A root token was used or created on n2, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
+            exp_annotations: {summary: A root token was used or created on n2, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done, and the control api-root-tokens-none whether it still exists. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
           - exp_labels: {severity: critical, instance: n4}
-            exp_annotations: {summary: A root token was used or created on n4, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
+            exp_annotations: {summary: A root token was used or created on n4, description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done, and the control api-root-tokens-none whether it still exists. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."}
       - {alertname: StrongroomRootTokenUsed, eval_time: 30m}
 
   # The first refusal of its kind, a further one, an old one behind a silent agent, and a restart that the quorum forbids.

@@ -456,7 +456,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A root token was used or created on {{ or $labels.node $labels.instance }}"
-          description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."
+          description: "It is not the token with which Strongroom starts or restores a cluster. imagebuild audit shows what it has done, and the control api-root-tokens-none whether it still exists. If nobody expected this, seal the cluster and investigate: see imagebuild help root-token-used."
       - alert: StrongroomOperatorRefused
         # A series begins with its first request, which increase() does not see. A series is not new merely because
         # the agent was silent 15 minutes ago.
