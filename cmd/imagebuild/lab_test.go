@@ -5,10 +5,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/operate/isolation"
 )
 
 // Tests start the test program again under the name imagebuild.
 func TestMain(m *testing.M) {
+	if status, isKeeper := isolation.RunIfKeeper(); isKeeper {
+		os.Exit(status)
+	}
 	if os.Args[0] == "imagebuild" {
 		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 	}

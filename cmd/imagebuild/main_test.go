@@ -59,6 +59,8 @@ func TestExitCodes(t *testing.T) {
 		{"snapshot rehearse", 64, "--server is required"},
 		{"snapshot rehearse --server vault", 64, "want one file or directory, got 0"},
 		{"snapshot rehearse --server vault --canary kv/x backup", 64, "require each other"},
+		{"snapshot rehearse --server vault --exec= backup", 64, "--exec requires a command"},
+		{"snapshot rehearse --server vault --exec sh --format json backup", 64, "--exec has no result"},
 		{"snapshot rehearse --server vault /nowhere", 1, "no such file"},
 		{"lock --update --snapshot today /nowhere/strongroom.lock", 64, `invalid snapshot "today"`},
 		{"start", 1, "two arguments"},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
@@ -28,7 +29,7 @@ import (
 
 type rehearseFlags struct {
 	server, config, unsealKeys, canary, tokenFile, directory string
-	image, dataSize, nodeConfig                              string
+	image, dataSize, nodeConfig, command                     string
 	within                                                   time.Duration
 	format                                                   *string
 	passive                                                  bool
@@ -39,7 +40,7 @@ func newSnapshotRehearseCommand() *cobra.Command {
 	var f rehearseFlags
 	c := &cobra.Command{
 		Use:   "rehearse FILE|DIRECTORY --server PROGRAM",
-		Short: "Restore a snapshot in a temporary server, and save the result beside it",
+		Short: "Restore a snapshot in a temporary server, to test it or to read from it",
 		Long: `rehearse proves that a backup can be restored. It restores the snapshot in a temporary server on the loopback
 interface, and checks that this server can be unsealed and has the cluster ID that the manifest states. If you name a
 folder, it uses the newest backup there.
@@ -47,6 +48,10 @@ folder, it uses the newest backup there.
 The test changes nothing outside itself. The server stays a standby, so it connects to nothing but its seal. To read
 the secret of --canary, it becomes active in a network and a file system of its own, which requires Linux with user
 namespaces. The server and its storage are removed at the end.
+
+--exec opens the backup in that isolated server, runs a shell command in which vault or bao reads from it, and closes
+it. Only your account can reach the server. With enough key shares, the command has a root token of that server.
+--timeout does not limit the command, and no result is saved. See "imagebuild help recover-secret".
 
 The directory of a cluster supplies the newest backup in DIR/backups, its key, the server, the seal and your key share,
 and the nodes learn the result. Without DIR, --server is required. If OpenBao has the seal as a plugin, the server gets
@@ -65,6 +70,7 @@ With auto-unseal, the test fails unless the seal decrypts the data. With a Shami
 you use DIR, --share, --share-dir or --passive: the result then says that the server has stayed sealed, and the exit
 status is 0. --share and --share-dir take encrypted key shares, and check that the restored data requires them.`,
 		Example: `  imagebuild snapshot rehearse prod
+  imagebuild snapshot rehearse prod --share-dir prod/keys/shares --share-identity a.txt --share-identity b.txt --exec bash
   imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl
   imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --share-dir shares
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \
@@ -84,7 +90,8 @@ status is 0. --share and --share-dir take encrypted key shares, and check that t
 	backupIdentityFlag(c)
 	c.Flags().StringVar(&f.server, "server", "", "the vault or bao `PROGRAM` to run, in the cluster's version or a newer one")
 	c.Flags().StringVar(&f.config, "config", "", "HCL `FILE` with the cluster's seal stanza; leave it out for a Shamir seal")
-	c.Flags().StringVar(&f.unsealKeys, "unseal-keys", "", "`FILE` with the unseal keys of a Shamir seal, one per line")
+	c.Flags().StringVar(&f.unsealKeys, "unseal-keys", "", "`FILE` with the unseal keys of a Shamir seal, or recovery keys for --exec, one per line")
+	c.Flags().StringVar(&f.command, "exec", "", "open the backup for the shell `COMMAND`, such as bash or 'vault kv get secret/db'")
 	c.Flags().StringVar(&f.canary, "canary", "", "`PATH` of a secret that must exist, such as kv/canary")
 	c.Flags().StringVar(&f.tokenFile, "canary-token", "", "`FILE` with a token that may read the secret of --canary")
 	c.Flags().StringVar(&f.directory, "scratch", "", "`DIR` for the server's storage, best on a tmpfs (default $TMPDIR or /tmp)")
@@ -110,6 +117,12 @@ func (f *rehearseFlags) check(c *cobra.Command) error {
 	}
 	if (f.canary == "") != (f.tokenFile == "") {
 		wrong = append(wrong, errors.New("--canary and --canary-token require each other"))
+	}
+	if c.Flags().Changed("exec") && strings.TrimSpace(f.command) == "" {
+		wrong = append(wrong, errors.New("--exec requires a command, such as bash"))
+	}
+	if f.command != "" && (f.canary != "" || *f.format == commandline.JSON) {
+		wrong = append(wrong, errors.New("--exec has no result, so it excludes --canary and --format json"))
 	}
 	if len(f.shares.identities) > 0 && !f.shares.given() {
 		wrong = append(wrong, errors.New("--share-identity requires --share or --share-dir"))
@@ -181,11 +194,14 @@ func (f *rehearseFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	progress := c.Println
-	if *f.format == commandline.JSON {
+	if *f.format == commandline.JSON || f.command != "" {
 		progress = c.PrintErrln
 	}
 	o := rehearse.Options{Archive: path, Program: f.server, Canary: f.canary, Directory: f.directory, Timeout: f.within, Now: time.Now,
 		Print: func(line string) { progress(page.Printable(line)) }}
+	if f.command != "" {
+		o.Command = &rehearse.Command{Line: f.command, Stdin: c.InOrStdin(), Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr()}
+	}
 	if o.Node, err = f.node(); err != nil {
 		return err
 	}
@@ -265,6 +281,9 @@ func runRehearsal(c *cobra.Command, o rehearse.Options) (result snapshot.Rehears
 	if !hasOpenedDirectory {
 		result, err = rehearse.Run(c.Context(), o)
 		return result, errors.Join(err, rehearse.Save(c.Context(), o.Archive, result))
+	}
+	if o.Command != nil { // The nodes have no part in it.
+		return backups.Rehearse(c.Context(), r, clusterdir.View{}, o)
 	}
 	v, err := r.Observe(c.Context())
 	if err != nil {

@@ -75,4 +75,12 @@ func TestSnapshotRehearseTakesTheEncryptedSharesOfSeveralHolders(t *testing.T) {
 	if r := must.Get(snapshot.ParseRehearsal(saved, "prod.snap")); r.Holders != "alice,carol" || r.Sealed != "" || r.ClusterID == "" || !r.Passive {
 		t.Errorf("got %+v", r)
 	}
+
+	code, out, stderr = cli("snapshot", "rehearse", archive, "--server", s.binary, "--share-dir", string(keyshares.Kept(s.custody.Root)),
+		"--share-identity", s.alice.keyFile, "--share-identity", s.carol.keyFile,
+		"--exec", s.binary+" read -field=policies auth/token/lookup-self")
+	s.printed.WriteString(out + stderr)
+	if code != exitOK || out != "[root]" {
+		t.Errorf("--exec: exit status %d, the output %q, and:\n%s", code, out, stderr)
+	}
 }

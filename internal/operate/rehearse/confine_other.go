@@ -7,3 +7,7 @@ import "os/exec"
 func confine(*exec.Cmd) error { return nil }
 
 func killPlugins(*exec.Cmd) {}
+
+func removeIfKilled(string) (cancel func()) { return func() {} }
+
+func hangUpWithCaller(*exec.Cmd) {}

@@ -30,7 +30,7 @@ type Options struct {
 	Identities []age.Identity     // to decrypt the archive
 	Program    string             // path of the Vault or OpenBao binary
 	Config     string             // HCL with the seal block of the cluster
-	UnsealKeys []reference.Secret // of the cluster, up to its threshold; only with seal shamir
+	UnsealKeys []reference.Secret // of the cluster, up to its threshold; with auto-unseal, only a Command needs them
 	Canary     string             // path of a secret to read from the restored server, in isolation; empty: none
 	Token      reference.Secret   // token of the cluster that may read the canary
 	Directory  string             // for the server's storage, which needs up to four times the size of the archive; empty: os.TempDir
@@ -38,13 +38,15 @@ type Options struct {
 	Timeout    time.Duration      // timeout of the whole test
 	Print      func(string)
 	Now        func() time.Time
-	// MayStaySealed makes it no failure if there are too few shares for the seal shamir, and no canary. The result says so.
+	// MayStaySealed makes it no failure if there are too few shares for the seal shamir, and no secret is read. The result says so.
 	MayStaySealed bool
 	// Shares returns the shares at hand that belong to the restored data. It may be nil.
 	Shares      func(cluster string, data raftdata.Keys) ([]messages.Share, error)
 	Environment []string // from which the server gets what its seal needs; nil: that of this process
 	// SealPlugins may be nil.
 	SealPlugins SealPlugins
+	// Command is run while the backup is open, without the timeout. That is no test, so it has no result. It may be nil.
+	Command *Command
 }
 
 // ErrNoSeal means that the archive has an auto-unseal, and that [Options.Config] does not describe it.
@@ -58,9 +60,12 @@ const sharesHint = "give it as many as the threshold, with imagebuild snapshot r
 // If the result has a time, it belongs beside the archive, also with an error: then the archive could not be restored. A result
 // without a time means that the test itself failed, which says nothing about the archive.
 func Run(ctx context.Context, o Options) (snapshot.Rehearsal, error) {
+	r := &run{Options: o}
+	if o.Command != nil {
+		return snapshot.Rehearsal{}, r.runCommand(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	r := &run{Options: o}
 	if err := r.prepare(ctx); err != nil {
 		return r.result(ctx, err)
 	}
@@ -93,7 +98,8 @@ type run struct {
 }
 
 func (r *run) hasAutoSeal() bool   { return r.known.Content.Seal != "shamir" }
-func (r *run) acceptsSealed() bool { return r.MayStaySealed && r.Canary == "" }
+func (r *run) readsSecrets() bool  { return r.Canary != "" || r.Command != nil }
+func (r *run) acceptsSealed() bool { return r.MayStaySealed && !r.readsSecrets() }
 
 // archiveError is an error caused by the archive, rather than by the test.
 type archiveError struct{ error }
@@ -166,7 +172,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if r.Canary != "" {
+	if r.readsSecrets() {
 		if err := r.checkIsolation(ctx); err != nil {
 			return err
 		}

@@ -58,6 +58,8 @@ type backup struct {
 	keys     []reference.Secret // that unseal it
 	token    reference.Secret   // that may read the secret
 	cluster  string
+
+	recoveryKeys []reference.Secret
 }
 
 // backedUp starts a server, gives it a secret, and lays its snapshot encrypted into a directory, with a manifest.
@@ -77,6 +79,9 @@ func backedUp(t *testing.T, product, seal string, fill ...func(*api.Client)) bac
 		t.Fatal(err)
 	}
 	b := backup{product: product}
+	for _, key := range made.RecoveryKeysB64 {
+		b.recoveryKeys = append(b.recoveryKeys, reference.NewSecret([]byte(key)))
+	}
 	for _, key := range made.KeysB64 {
 		if b.keys = append(b.keys, reference.NewSecret([]byte(key))); len(b.keys) <= 2 {
 			if _, err := s.client.Sys().Unseal(key); err != nil {

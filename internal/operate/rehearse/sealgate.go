@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -62,7 +63,7 @@ func (g *sealGate) services(values []string) map[string]func(net.Listener) {
 	}
 	for _, value := range values {
 		if address, isDirect := directAddress(value); isDirect {
-			services[address] = func(l net.Listener) { g.relay(l, address) }
+			services[address] = func(l net.Listener) { relay(l, func() (net.Conn, error) { return g.dial(address) }) }
 		}
 	}
 	return services
@@ -89,29 +90,20 @@ func addressOf(u *url.URL) string {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
 }
 
-func (g *sealGate) relay(listener net.Listener, address string) {
-	for {
-		inside, err := listener.Accept()
-		if err != nil {
-			return
-		}
-		go func() {
-			defer inside.Close()
-			if !g.admits(address) {
-				return
-			}
-			if outside, err := net.DialTimeout("tcp", address, connectTimeout); err == nil {
-				splice(inside, outside)
-			}
-		}()
+func (g *sealGate) dial(address string) (net.Conn, error) {
+	if !g.admits(address) {
+		return nil, errNotSeal
 	}
+	return net.DialTimeout("tcp", address, connectTimeout)
 }
+
+var errNotSeal = errors.New("a restore test reaches only its seal")
 
 // ServeHTTP is an HTTP proxy, which uses this computer's own proxy in turn.
 func (g *sealGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	address := addressOf(r.URL)
 	if !g.admits(address) {
-		http.Error(w, "a restore test reaches only its seal", http.StatusForbidden)
+		http.Error(w, errNotSeal.Error(), http.StatusForbidden)
 		return
 	}
 	if r.Method != http.MethodConnect {
@@ -160,15 +152,4 @@ func tunnel(ctx context.Context, address string) (net.Conn, error) {
 		return nil, err
 	}
 	return conn, conn.SetDeadline(time.Time{})
-}
-
-// splice copies in both directions, and closes both connections when one of them ends.
-func splice(a, b net.Conn) {
-	forward := func(to, from net.Conn) {
-		_, _ = io.Copy(to, from)
-		to.Close()
-		from.Close()
-	}
-	go forward(a, b)
-	forward(b, a)
 }

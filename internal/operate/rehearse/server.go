@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/freeport"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	products "github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/operate/isolation"
 	"github.com/strongroom/strongroom/internal/vault/variables"
 )
@@ -38,6 +39,7 @@ type server struct {
 	log         tail
 	dir         string
 	sockets     string // where its plugins listen; the path of a socket below dir could be too long
+	temporary   temporaryFolders
 	cancel      context.CancelFunc
 	ended       chan struct{} // closed when the process has ended
 	crashed     chan struct{} // closed when it has ended by itself after it had begun to listen
@@ -69,7 +71,7 @@ func (s *server) start(ctx context.Context, dir string) (err error) {
 	if err != nil {
 		return err
 	}
-	if s.dir, err = os.MkdirTemp(dir, "strongroom-rehearsal-"); err != nil {
+	if s.dir, err = s.temporary.make(dir, "strongroom-rehearsal-"); err != nil {
 		return err
 	}
 	defer func() {
@@ -80,7 +82,7 @@ func (s *server) start(ctx context.Context, dir string) (err error) {
 	if err := os.MkdirAll(s.scratch(), 0o700); err != nil {
 		return err
 	}
-	if s.sockets, err = os.MkdirTemp("", "strongroom-"); err != nil {
+	if s.sockets, err = s.temporary.make("", "strongroom-"); err != nil {
 		return err
 	}
 	s.client, err = apiclient.New("", &http.Transport{DialContext: s.dial}) // Each launch sets the address.
@@ -111,6 +113,8 @@ listener "tcp" {
 // settingsOf are the settings that only one product knows. A standby of OpenBao would otherwise load the secrets engines.
 var settingsOf = map[string]string{"vault": "disable_mlock = true", "openbao": "disable_standby_reads = true"}
 
+var listenerSettingsOf = map[string]string{"openbao": "disable_unauthed_generate_root_endpoints = true\n"}
+
 func (s *server) data() string { return filepath.Join(s.dir, "data") }
 
 // scratch is the server's temporary directory. As on a node it is below the storage, so stop deletes what an interrupted restore leaves there.
@@ -134,7 +138,10 @@ func (s *server) dial(ctx context.Context, network, _ string) (net.Conn, error) 
 }
 
 func (s *server) launchAt(ctx context.Context, address string) error {
-	config := fmt.Appendf(nil, configFormat, address, s.data(), s.limits, s.more+"\n"+settingsOf[s.product])
+	config := fmt.Appendf(nil, configFormat, address, s.data(), s.limits+listenerSettingsOf[s.product], s.more+"\n"+settingsOf[s.product])
+	if s.isolation != nil { // No other user can reach it.
+		config = products.Product{ID: s.product}.OpenGenerateRoot(config)
+	}
 	if err := os.WriteFile(filepath.Join(s.dir, configFile), config, 0o600); err != nil {
 		return err
 	}
@@ -233,8 +240,7 @@ func (s *server) stop() {
 		s.cancel()
 		<-s.ended
 	}
-	_ = os.RemoveAll(s.dir)
-	_ = os.RemoveAll(s.sockets)
+	s.temporary.remove()
 }
 
 const pace = 100 * time.Millisecond

@@ -174,19 +174,26 @@ func (e *emergency) loseCluster() {
 	e.requireNoRootToken()
 }
 
-// damageData overwrites the secret after a backup, and rekeys. The roll-back undoes both.
+// damageData deletes the secret after a backup, and gets it back. It then overwrites it, and rekeys. The roll-back undoes both.
 func (e *emergency) damageData() {
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
 	backups := must.Get(filepath.Glob(filepath.Join(e.home, "prod/backups/*.snap.age")))
 	backup := filepath.Base(slices.Max(backups))
 	id := strings.TrimSpace(e.types(`variables=$(imagebuild login prod 2>/dev/null); eval "$variables"; ` + printClusterID))
+	for _, s := range e.steps {
+		s.Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id, "alice.txt", identityFile, "bob.txt", "bob/"+identityFile).Replace(s.Text)
+	}
+	e.types(loginProd + "vault kv metadata delete secret/first; vault kv put secret/later password=newer")
+	e.followUntil("snapshot rehearse")
+	e.followNext()
+	e.types(loginProd+"vault kv get -field=password secret/first; vault kv get -field=password secret/later", "example", "newer")
+
 	e.types(loginProd + "vault kv put secret/first password=damaged")
 	e.rekey()
 	e.followUntil("snapshot restore")
 
 	e.generateRootToken()
 	e.prometheus.Await(e.t, rootTokenUsed, 8*time.Minute) // The agent reuses an answer for five minutes.
-	e.steps[0].Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id).Replace(e.steps[0].Text)
 	e.followNext()
 	e.types("imagebuild status prod || true", "older key shares")
 

@@ -26,6 +26,18 @@ func WithoutVault(environment []string) []string {
 	return keepOnly(environment, func(string) bool { return false })
 }
 
+// WithoutConnection returns an environment without the variables of [OfConnection].
+func WithoutConnection(environment []string) []string {
+	return keepOnly(environment, func(name string) bool { return !slices.Contains(OfConnection(), prefixes[0]+name) })
+}
+
+// Tokens returns only the variables that contain a client's token.
+func Tokens(environment []string) []string {
+	return slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
+		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return nameOf(variable) == prefix+"TOKEN" })
+	})
+}
+
 // WithoutProxies returns an environment without HTTPS_PROXY and its like.
 func WithoutProxies(environment []string) []string {
 	return slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
