@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
@@ -55,7 +56,11 @@ func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clust
 		return nil, err
 	}
 	s.old = v
-	return []clusterdir.Step{{Title: s.title(v), Check: s.checkArchive, Do: s.recordAndRun}}, nil
+	recalls, err := shares.Read(r, v).PlanRecalls(s.manifest.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return append(recalls, clusterdir.Step{Title: s.title(v), Check: s.checkArchive, Do: s.recordAndRun}), nil
 }
 
 func (s *restorer) title(v clusterdir.View) string {

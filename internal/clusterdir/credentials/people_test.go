@@ -143,3 +143,31 @@ func TestRevertedDirectoryKeyIsNotUsedAgain(t *testing.T) {
 	_, err := keys.Plan(&clusterdir.Run{Dir: m.dir, Access: m.as("alice")})
 	requireError(t, err, "a former admin may have")
 }
+
+func TestRecalledHolderKeepsACertificateUntilTheShareIsNotNeeded(t *testing.T) {
+	m := newTeam(t, usualKeys())
+	m.remove("keys/holders/carol.pub")
+	m.apply("Remove the holder carol")
+	recall := func(needed ...keys.Person) {
+		for _, step := range must.Get(keys.PlanRecalls(&clusterdir.Run{Dir: m.dir, Access: m.as("alice")}, needed)) {
+			must.NoError(t, step.Do(t.Context()))
+		}
+	}
+	carol := keys.Person{Name: "carol", Role: operator.Holder, Key: publicKey("carol")}
+
+	recall(carol)
+	m.apply()
+	m.remove("keys/admins/bob.pub") // New CAs renew her certificate.
+	m.apply("Remove the admin bob", "a former admin still opens")
+	recall(carol)
+	if name, role := m.as("carol").Person(); name != "carol" || role != operator.Holder {
+		t.Errorf("her key is that of the %s %s", role, name)
+	}
+	if must.Get(keys.Roster(m.dir)).KeyOf("carol") != "" {
+		t.Error("the next rekey would give her a share")
+	}
+
+	recall()
+	_, err := m.open("carol")
+	requireError(t, err, "help former-holder")
+}

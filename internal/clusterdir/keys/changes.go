@@ -4,14 +4,16 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-// Changes returns the people who have a grant now, and those whom the folders name.
+// Changes returns the people who have a grant now, and those whom the folders name. Neither includes a recalled holder.
 func Changes(dir clusterdir.Directory) (granted, named []Person, _ error) {
 	g, err := readGrants(dir)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, grant := range g.People {
-		granted = append(granted, grant.Person)
+		if !grant.Recalled {
+			granted = append(granted, grant.Person)
+		}
 	}
 	named, err = readPeople(dir)
 	return granted, named, err
@@ -26,7 +28,7 @@ func PlanGrants(r *clusterdir.Run, people []Person) ([]clusterdir.Step, error) {
 	var steps []clusterdir.Step
 	for _, person := range people {
 		if title := p.due(person); title != "" {
-			steps = append(steps, p.step(title, func(e *editor) error { return e.give(person) }))
+			steps = append(steps, p.step(title, func(e *editor) error { return e.admit(person) }))
 		}
 	}
 	return steps, nil

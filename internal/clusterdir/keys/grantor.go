@@ -37,6 +37,7 @@ func (g *grantor) grant(p Person) ([]byte, error) {
 	old := g.of(p.Name)
 	if old.Key == p.Key && keepsRights(old.Role, p.Role) {
 		g.remove(old.Name)
+		fresh.Recalled = old.Recalled
 		fresh.Certificates = slices.DeleteFunc(old.Certificates, certificate.hasExpired)
 	} else {
 		g.withdraw(old)

@@ -69,6 +69,8 @@ type Grant struct {
 	CA string `json:"ca,omitempty"`
 	// Login is a provisioner's certificate for the server, in PEM.
 	Login string `json:"login,omitempty"`
+	// Recalled means that this is a former holder, whose share a restore has made necessary again.
+	Recalled bool `json:"recalled,omitempty"`
 }
 
 type certificate struct {
@@ -182,6 +184,7 @@ func Identify(dir clusterdir.Directory, identity *holder.Identity) (Grant, []byt
 			fmt.Errorf("the key in %s belongs to none of the people of %s: %s", identity, dir, strings.Join(people, ", ")),
 			"name your private key with --identity; if you have changed your key, run "+dir.Command("shares move", "--from", "OLD-KEY-FILE")+
 				"; if you are new, an admin must add your public key and run "+dir.Command("up")+
+				"; if you are a former holder whose share a restore needs, pull the directory, or see imagebuild help former-holder"+
 				"; if the only admin's key is lost, see imagebuild help lost-admin")
 	}
 	if err != nil {

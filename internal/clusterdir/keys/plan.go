@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -43,11 +42,11 @@ func Plan(r *clusterdir.Run) ([]clusterdir.Step, error) {
 	var steps []clusterdir.Step
 	for _, person := range p.people {
 		if title := p.due(person); title != "" {
-			steps = append(steps, p.step(title, func(e *editor) error { return e.give(person) }))
+			steps = append(steps, p.step(title, func(e *editor) error { return e.admit(person) }))
 		}
 	}
 	for _, old := range p.People {
-		if !slices.ContainsFunc(p.people, func(person Person) bool { return strings.EqualFold(person.Name, old.Name) }) {
+		if !p.names(old.Name) && !old.Recalled {
 			steps = append(steps, p.step(withdrawal(old), func(e *editor) error { return e.take(old.Person) }))
 		}
 	}
@@ -102,7 +101,7 @@ func (p *planner) step(title string, change func(*editor) error) clusterdir.Step
 func (p *planner) due(person Person) string {
 	old := p.of(person.Name)
 	_, missing := os.Stat(p.run.Dir.Path(person.grantFile()))
-	isGranted := old.Person == person && missing == nil
+	isGranted := old.Person == person && missing == nil && !old.Recalled
 	switch {
 	case person.Role == operator.Admin && isGranted && old.DirectoryKey == p.recipient:
 		return ""

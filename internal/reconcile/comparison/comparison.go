@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 )
 
 // Result is what is due.
@@ -48,10 +49,21 @@ type keyRestater interface {
 	RestateKeys() ([]clusterdir.Step, error)
 }
 
+// planAccess leaves it to a restore which former holders it needs, because its nodes have other data.
+func planAccess(r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
+	steps, err := keys.Plan(r)
+	if err != nil || r.Options.Restore != "" {
+		return steps, err
+	}
+	state := shares.Read(r, v)
+	recalls, err := state.PlanRecalls(state.Stored())
+	return append(steps, recalls...), err
+}
+
 // Of compares the directory of a run with a view.
 func Of(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Result {
 	var c Result
-	c.Keys, c.Failed.Keys = keys.Plan(r)
+	c.Keys, c.Failed.Keys = planAccess(r, v)
 	if restater, repeatsKeys := r.Provider.(keyRestater); repeatsKeys {
 		c.Restated, c.Failed.Restated = restater.RestateKeys()
 	}
