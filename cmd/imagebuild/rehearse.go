@@ -121,7 +121,7 @@ func (f *rehearseFlags) check(c *cobra.Command) error {
 	if c.Flags().Changed("exec") && strings.TrimSpace(f.command) == "" {
 		wrong = append(wrong, errors.New("--exec requires a command, such as bash"))
 	}
-	if f.command != "" && (f.canary != "" || *f.format == commandline.JSON) {
+	if f.command != "" && (f.canary != "" || flagValue(c, "format") == commandline.JSON) {
 		wrong = append(wrong, errors.New("--exec has no result, so it excludes --canary and --format json"))
 	}
 	if len(f.shares.identities) > 0 && !f.shares.given() {
