@@ -111,8 +111,8 @@ func (k *connection) openWith(provider clusterdir.Provider) (*clusterdir.Run, er
 		return nil, err
 	}
 	k.access.ContextFile = flagValue(c, "context-file")
-	k.run = &clusterdir.Run{Dir: k.dir, Provider: provider, Access: k.access, OwnFile: k.access.OwnPath, Program: program,
-		Say: say, Names: display.Names, Output: display, Progress: display}
+	k.run = &clusterdir.Run{Dir: k.dir, Provider: provider, Platforms: platforms(), Access: k.access, OwnFile: k.access.OwnPath,
+		Program: program, Say: say, Names: display.Names, Output: display, Progress: display}
 	return k.run, nil
 }
 

@@ -31,9 +31,9 @@ func newStatusCommand() *cobra.Command {
 and whether the directory differs from what runs. Below that, it lists what people should do, with the commands. It
 requires the role reader, and also works while the cluster is sealed or nodes are silent.
 
-The line "Recoverable" says whether the cluster could be restored if all its machines were lost. That takes a recent
-backup in DIR/backups or in an object store, the keys that open it, enough proven key shares or the seal, an image, and
-a directory that is committed if it is in git. Whatever is missing, old or unknown is something to do.
+The line "Recoverable" says whether the cluster could be restored if all its machines and this computer were lost. To
+find out, status prepares a restore in a temporary clone of the git remote's default branch, with the backups that this
+clone can reach. Whatever is missing, old or unknown is something to do.
 
 If a node's firewall has blocked a connection of the server in the last hour, status names the destination and the line
 that allows it. Under "Warnings", it lists what else would raise an alert in Prometheus, such as the use of a root token

@@ -22,7 +22,7 @@ const (
 	// OutDir contains only what a run can make or fetch again.
 	OutDir   = "out"
 	ImageDir = OutDir + "/image"
-	// BackupsDir contains copies of backups and of images. It is not committed either.
+	// BackupsDir contains copies of backups and of images. Its files are not committed either.
 	BackupsDir = "backups"
 
 	GrantsFile            = KeysDir + "/grants.json"
@@ -55,6 +55,16 @@ const (
 // Path returns the path of a name in the directory.
 func (d Directory) Path(name string) string {
 	return filepath.Join(string(d), filepath.FromSlash(name))
+}
+
+// SharedBackups returns the folder to which [BackupsDir] is a link with an absolute path, or "". With that link, a team
+// without an object store says where all its copies of the directory find the backups.
+func (d Directory) SharedBackups() string {
+	folder, err := os.Readlink(d.Path(BackupsDir))
+	if err != nil || !filepath.IsAbs(folder) {
+		return ""
+	}
+	return folder
 }
 
 // Command returns a command line for a message, such as "imagebuild up prod --update". The verb may have several words.

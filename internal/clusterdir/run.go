@@ -20,6 +20,10 @@ type Run struct {
 	Dir      Directory
 	Provider Provider
 	Access   Access
+	// Platforms open further copies of the directory.
+	Platforms []Platform
+	// AsStranger means that only what every clone has may count: no credentials of the environment, and no backups of this computer.
+	AsStranger bool
 	// Options never change. [Run.With] gives other ones to a part of the work.
 	Options Options
 	// Image is the image that the steps of a plan give to the nodes. It is set once the plan has been made, and again by a bake.

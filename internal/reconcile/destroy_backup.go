@@ -84,8 +84,10 @@ func (d *destroyer) takeLastBackup(ctx context.Context) error {
 		return err
 	}
 	var reasons []string
-	for _, gap := range found.Gaps {
-		reasons = append(reasons, gap.Reason)
+	for _, gap := range slices.Concat(found.Gaps, backups.Prepare(ctx, d.Run, v, found.Copy, proofs).Gaps) {
+		if gap.Kind != backups.ImageGap { // keepImage has dealt with it.
+			reasons = append(reasons, gap.Reason)
+		}
 	}
 	if len(reasons) > 0 {
 		return hints.With(errors.New("nothing proves that the last backup could be restored: "+strings.Join(reasons, "; ")),

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -15,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
-	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 )
 
 // Gap is something that a restore needs, and for which there is no fresh evidence.
@@ -24,8 +22,12 @@ type Gap struct {
 	Reason string `json:"reason"` // a short clause
 }
 
-// The kinds of gaps that [Assess] finds.
+// The kinds of gaps that [Assess] and [Prepare] find.
 const (
+	StoreGap     = "store"
+	KeyFileGap   = "key_file"
+	DirectoryGap = "directory"
+	ImageGap     = "image"
 	BackupGap    = "backup"
 	BackupKeyGap = "backup_key"
 	SharesGap    = "shares"
@@ -33,13 +35,12 @@ const (
 	RehearsalGap = "rehearsal"
 )
 
-// Assessment says whether a backup exists that could be restored and unsealed without the nodes.
+// Assessment says which backup a restore would take, and whether it is recent enough. [Prepare] tries that restore.
 type Assessment struct {
 	// State also has the tasks that close the gaps, except those of the present key holders.
 	State
-	Copy    *Copy    // nil: there is none
-	Holders []string // who have recently proven a share that it requires
-	Gaps    []Gap
+	Copy *Copy // nil: there is none
+	Gaps []Gap
 }
 
 // assessor draws the conclusions from a search, for status and for up.
@@ -63,6 +64,7 @@ func assess(s *search, proofs *shares.State) *assessor {
 	a.Copy = s.newest
 	a.checkSchedule()
 	a.checkCopy()
+	a.checkPlace()
 	a.checkRejected()
 	a.checkSeal()
 	if a.Copy != nil {
@@ -116,7 +118,7 @@ func (a *assessor) checkCopy() {
 	case a.Copy != nil && a.isRecent(a.Copy.Taken), a.Copy == nil && a.rejected != nil:
 		return
 	case a.unlisted != nil:
-		a.lacks(BackupGap, "the backups cannot be listed from here ("+strings.Join(strings.Fields(hints.Line(a.unlisted)), " ")+")")
+		a.lacks(BackupGap, "the backups cannot be listed from here ("+inOneLine(a.unlisted)+")")
 	case a.Copy != nil:
 		a.lacks(BackupGap, "no recent backup was found away from the nodes")
 	default:
@@ -126,7 +128,7 @@ func (a *assessor) checkCopy() {
 
 	dir := a.run.Dir
 	switch {
-	case a.state.settings == nil:
+	case a.state.settings == nil, a.unopened != nil: // checkPlace has the remedy for a store.
 	case a.hasStore() && a.unlisted == nil:
 		a.askForBackup("The object store contains no recent backup.")
 	case !a.run.IsAdmin():
@@ -166,8 +168,7 @@ func (a *assessor) checkUnsealing(proofs *shares.State) {
 	seal := a.Copy.manifest.Content.Seal
 	hasPassedRehearsal := !a.StayedSealed && time.Since(a.Rehearsed).Abs() <= maxUnrehearsed
 	switch {
-	case !a.describesSeal(seal):
-		a.lacks(SealGap, "the backup requires the seal "+seal+", and the directory describes another")
+	case !describesSeal(a.run, seal):
 		if a.isApplied {
 			a.askForBackup("The newest backup is from before the change of the seal.")
 		}
@@ -187,32 +188,9 @@ func (a *assessor) precedesPresentSealKeys(proofs *shares.State) bool {
 	return bothAreKnown && !a.view.Tear().Exists() && a.precedesPresentShares(proofs)
 }
 
-func (a *assessor) describesSeal(sealType string) bool {
-	cluster := a.run.Provider.Cluster()
-	if cluster.NeedsHolders || sealType == "shamir" {
-		return cluster.NeedsHolders && sealType == "shamir"
-	}
-	_, hasOnlyOneType := a.run.Provider.(stores.CloudProvider)
-	return hasOnlyOneType || strings.HasPrefix(cluster.Seal, sealType)
-}
-
+// checkShares asks for a backup even with enough shares, because a restore would undo the rekey.
 func (a *assessor) checkShares(proofs *shares.State) {
-	if a.Copy.required.Digest == "" {
-		a.lacks(SharesGap, "only an admin can see which key shares the backup requires")
-		a.ask("The manifest of the backup does not name its key shares. An admin can check them with status.", a.run.Dir.Command("status"))
-		return
-	}
-	found := proofs.Evidence(a.Copy.required)
-	a.Holders = found.Proven
-	switch {
-	case found.Enough():
-	case found.Threshold == 0:
-		a.lacks(SharesGap, "the directory contains none of the key shares that the backup requires")
-	default:
-		a.lacks(SharesGap, fmt.Sprintf("%d of the %d key shares that the backup requires are proven", len(found.Proven), found.Threshold))
-	}
-	// Even with enough shares, a restore would undo the rekey.
-	if !found.Current && a.precedesPresentShares(proofs) {
+	if a.Copy.required.Digest != "" && !proofs.Evidence(a.Copy.required).Current && a.precedesPresentShares(proofs) {
 		a.askForBackup("The newest backup requires the key shares of " + keyshares.Origin(a.Copy.required.Rekey) + ", which have been replaced.")
 	}
 }

@@ -42,7 +42,7 @@ func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clust
 	if err := s.chooseArchive(v); err != nil {
 		return nil, err
 	}
-	if err := s.checkCluster(); err != nil {
+	if err := checkCluster(r, s.manifest, s.path); err != nil {
 		return nil, err
 	}
 	serves, err := s.clusterServes(ctx, v)
@@ -60,7 +60,7 @@ func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clust
 	if err != nil {
 		return nil, err
 	}
-	return append(recalls, clusterdir.Step{Title: s.title(v), Check: s.checkArchive, Do: s.recordAndRun}), nil
+	return append(recalls, clusterdir.Step{Title: s.title(v), Check: s.check, Do: s.recordAndRun}), nil
 }
 
 func (s *restorer) title(v clusterdir.View) string {
@@ -106,30 +106,6 @@ func readManifest(archive string) (snapshot.Manifest, error) {
 		return snapshot.Manifest{}, fmt.Errorf("read the backup's manifest: %w", err)
 	}
 	return snapshot.ParseManifest(content, filepath.Base(archive))
-}
-
-// checkCluster refuses an archive that is not of the directory's cluster.
-func (s *restorer) checkCluster() error {
-	record, err := s.Dir.Record()
-	if err != nil {
-		return err
-	}
-	m := s.manifest
-	cluster := s.Provider.Cluster()
-	nameAnother := "name another backup; " + s.Dir.Command("snapshot list") + " shows their clusters"
-	switch {
-	case m.ClusterID == "":
-		return hints.With(fmt.Errorf("the manifest of %s contains no cluster id", s.path), nameAnother)
-	case m.ClusterName != cluster.Name:
-		return hints.With(fmt.Errorf("%s is from the cluster %q, and %s describes %q", s.path, m.ClusterName, s.Dir, cluster.Name), nameAnother)
-	case record.ClusterID != "" && record.ClusterID != m.ClusterID:
-		return hints.With(fmt.Errorf("%s is from another cluster: its id is %s, and %s has %s", s.path, m.ClusterID,
-			s.Dir.Path(clusterdir.RecordFile), record.ClusterID), nameAnother)
-	case cluster.NeedsHolders != (m.Content.Seal == "shamir"):
-		return hints.With(fmt.Errorf("%s requires the seal %s, and %s describes another", s.path, m.Content.Seal, s.Dir),
-			"give the nodes the seal block of the backup's time")
-	}
-	return nil
 }
 
 func (s *restorer) clusterServes(ctx context.Context, v clusterdir.View) (bool, error) {
@@ -184,6 +160,22 @@ func (s *restorer) mayHaveData(ctx context.Context, n clusterdir.Node) bool {
 		return !slices.Contains(s.Options.Replace, n.Name)
 	}
 	return data.Last.Index > 0
+}
+
+// check warns of the gaps that do not stop a restore.
+func (s *restorer) check(ctx context.Context) error {
+	if err := s.checkArchive(ctx); err != nil {
+		return err
+	}
+	backup := &Copy{Archive: s.path, manifest: s.manifest, required: s.manifest.Keys}
+	prepared := Prepare(ctx, s.Run, s.old, backup, shares.Read(s.Run, s.old))
+	if prepared.Refusal != nil {
+		return prepared.Refusal
+	}
+	for _, gap := range prepared.Gaps {
+		s.SayOnce("warning: " + gap.Reason)
+	}
+	return nil
 }
 
 // checkArchive decrypts and verifies the whole archive.

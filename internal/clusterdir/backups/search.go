@@ -51,6 +51,7 @@ type search struct {
 
 	local, stored backupfetch.Offers
 	unlisted      error // why a place could not be searched
+	unopened      error // why a stranger could not list the stores
 	newest        *Copy // nil: none is usable
 	rejected      error // why an archive that is newer than that cannot be used
 }
@@ -110,6 +111,11 @@ func (s *search) interval() time.Duration {
 func (s *search) listStores(ctx context.Context) (backupfetch.Offers, error) {
 	if !s.hasStore() {
 		return nil, nil
+	}
+	if s.run.AsStranger && s.run.IsAdmin() { // The nodes' keys would be lost with them.
+		offers, err := s.listDirectly(ctx)
+		s.unopened = err
+		return offers, err
 	}
 	asked := s.state.active
 	if !asked.Answers() {

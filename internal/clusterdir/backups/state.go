@@ -42,16 +42,17 @@ type State struct {
 	Tasks           []clusterdir.Task
 }
 
-// GetState returns only what the nodes remember, which takes no request. [Assess] looks at the backups.
-func GetState(_ context.Context, r *clusterdir.Run, v clusterdir.View) (State, error) {
+// GetState returns what the nodes remember. Before it asks for anything, it looks into their sinks, as [Plan] does.
+func GetState(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (State, error) {
 	state, err := observe(r, v)
-	if err != nil {
-		return State{}, err
+	if err != nil || !v.Serves() {
+		return state.summary(), err
+	}
+	if r.IsAdmin() && len(state.tasks(r.Dir)) > 0 {
+		state.readSinks(ctx, v)
 	}
 	s := state.summary()
-	if v.Serves() {
-		s.Tasks = append(state.tasks(r.Dir), state.fetchTasks(r.Dir)...)
-	}
+	s.Tasks = append(state.tasks(r.Dir), state.fetchTasks(r.Dir)...)
 	return s, nil
 }
 
@@ -158,13 +159,14 @@ func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 		return nil
 	}
 	var tasks []clusterdir.Task
-	ask := func(text, command string) {
-		tasks = append(tasks, clusterdir.Task{Text: text, Commands: []string{command}})
+	ask := func(text string, commands ...string) {
+		tasks = append(tasks, clusterdir.Task{Text: text, Commands: commands})
 	}
 	up := dir.Command("up")
 	switch {
 	case state.settings.Failing:
-		ask("The last backup has failed for at least one sink.", dir.Command("node logs", "--node", state.active.Name, "hostcheck-snapshot"))
+		ask("The last backup has failed for at least one sink. An admin must fix the cause, and take another.",
+			dir.Command("node logs", "--node", state.active.Name, "hostcheck-snapshot"), dir.Command("snapshot take"))
 	case state.taken.At.IsZero():
 		ask("No node knows of a backup, so an admin should take one.", up)
 	case state.needsBackup():

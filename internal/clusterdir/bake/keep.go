@@ -1,10 +1,14 @@
 package bake
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"runtime"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -30,6 +34,23 @@ func KeptImage(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (image
 		b.adviseOnBake(&evidence.Tasks[0])
 	}
 	return evidence, nil
+}
+
+// OutsideFiles returns the files that the template names by an absolute path, and without which another computer would not
+// recognize the kept image.
+func OutsideFiles(dir clusterdir.Directory) []string {
+	c, err := readRecipe(dir)
+	if err != nil { // KeptImage reports it.
+		return nil
+	}
+	var outside []string
+	for _, path := range c.named {
+		isSpeltOut := func(content []byte) bool { return bytes.Contains(content, []byte(`"`+path+`"`)) }
+		if filepath.IsAbs(path) && slices.ContainsFunc(slices.Collect(maps.Values(c.files)), isSpeltOut) {
+			outside = append(outside, path)
+		}
+	}
+	return outside
 }
 
 func (b *baker) needsBake(kept *images.Listing) bool {

@@ -25,8 +25,7 @@ func Mismatches(r *clusterdir.Run) []Mismatch {
 
 	var all []Mismatch
 	for _, s := range keyTable {
-		isAgeKey := s.file == clusterdir.BackupKey || s.file == clusterdir.RecoveryKey
-		if s.public == "" || isAgeKey || p.matchesPublicHalf(s) {
+		if s.public == "" || isAgeKey(s.file) || p.matchesPublicHalf(s) {
 			continue
 		}
 		upReplacesIt := s.group == derivedKeys && p.needsGeneration()

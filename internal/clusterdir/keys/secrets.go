@@ -59,7 +59,7 @@ var keyTable = []secret{
 	{clusterdir.RecoveryKey, clusterdir.RecoveryPublicKey, ImageKeys, clusterdir.PCRPolicyKey},
 }
 
-// notPasswords matches the encrypted files that end by themselves or with their CA, and the name of the backups' account.
+// notPasswords matches the encrypted files that end by themselves or with their CA, and the id that is replaced with the store's secret.
 var notPasswords = regexp.MustCompile(`^keys/(ticket-.*|restore|backup-access|prometheus\.pem)\.age$`)
 
 // listSecrets returns the keys, and every other encrypted file as a password.
@@ -96,7 +96,7 @@ func readAll(dir clusterdir.Directory, pattern string) string {
 	return string(all)
 }
 
-// credentialNames returns the names of the credentials that the inventory takes from the folder of keys, by file.
+// credentialNames returns the names of the credentials that the inventory names, by file.
 func credentialNames(dir clusterdir.Directory) map[string]string {
 	names := map[string]string{clusterdir.ClusterCA: node.CredentialCA, clusterdir.OperatorCA: node.CredentialOperatorCA}
 	for _, match := range credentialEntry.FindAllStringSubmatch(readAll(dir, "*.hcl"), -1) {
@@ -105,14 +105,22 @@ func credentialNames(dir clusterdir.Directory) map[string]string {
 	return names
 }
 
-var credentialEntry = regexp.MustCompile(`"(strongroom\.[\w.]+)=(keys/[\w.-]+)"`)
+var credentialEntry = regexp.MustCompile(`"(strongroom\.[\w.]+)=(?:\./)?([^"]+)"`)
 
-// IsUsualNotice reports whether a node's notice only says that it was sent a node.hcl, or credentials that the directory keeps.
+// IsUsualNotice reports whether a node's notice only says that it was sent a node.hcl, or that its credentials were changed
+// as the directory describes them.
 func IsUsualNotice(dir clusterdir.Directory, notice string) bool {
-	changed, isAboutCredentials := strings.CutPrefix(notice, credential.ChangedNotice+": ")
-	if !isAboutCredentials {
-		return notice == node.KeptNotice
+	names, isAboutCredentials := StrayCredentials(dir, notice)
+	return notice == node.KeptNotice || (isAboutCredentials && len(names) == 0)
+}
+
+// StrayCredentials returns the credentials of a node's notice that a new machine would lack, or would get again.
+func StrayCredentials(dir clusterdir.Directory, notice string) (names []string, isAboutCredentials bool) {
+	sentence, listed, _ := strings.Cut(notice, ": ")
+	if sentence != credential.ChangedNotice && sentence != credential.RemovedNotice {
+		return nil, false
 	}
-	kept := slices.Collect(maps.Values(credentialNames(dir)))
-	return !slices.ContainsFunc(strings.Split(changed, ", "), func(name string) bool { return !slices.Contains(kept, name) })
+	described := slices.Collect(maps.Values(credentialNames(dir)))
+	nodeHasThem := sentence == credential.ChangedNotice
+	return slices.DeleteFunc(strings.Split(listed, ", "), func(name string) bool { return slices.Contains(described, name) == nodeHasThem }), true
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -87,6 +88,10 @@ func (p *planner) passwordTasks() []clusterdir.Task {
 		switch name := credentialNames(dir)[found.file]; {
 		case name == node.CredentialListenerKey: // up sends it together with its certificate.
 			commands = append(commands, dir.Command("up"))
+		case name == stores.SecretCredential: // A store may issue a new id with it.
+			tasks = append(tasks, task(describe(found)+". An admin must replace the key at the object store, and pass its id and then its secret to age.",
+				stores.ReplaceKeyCommands(p.run)...)...)
+			continue
 		case name != "":
 			commands = append(commands, dir.Command("node reload", "--all", "--credential", name+"="+file))
 		}

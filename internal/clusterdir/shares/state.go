@@ -42,6 +42,18 @@ type State struct {
 // Read needs no private key, and sends no request. What it cannot read becomes one of the [State.Tasks].
 func Read(r *clusterdir.Run, v clusterdir.View) *State { return read(r, v, nil) }
 
+// In returns the state of another copy of the directory, with the proofs that are known here.
+func (s *State) In(r *clusterdir.Run) *State {
+	other := Read(r, s.view)
+	for _, e := range s.known {
+		if e.source == onNode && other.isWritten(e.Copy) {
+			other.learn(e.Copy, onNode)
+		}
+	}
+	other.Required = s.Required
+	return other
+}
+
 // read begins with the copies that are known from elsewhere.
 func read(r *clusterdir.Run, v clusterdir.View, known collection) *State {
 	s := &State{run: r, dir: r.Dir, cluster: r.Provider.Cluster(), known: known}

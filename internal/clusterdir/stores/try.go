@@ -46,7 +46,7 @@ func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
 	if err != nil {
 		return t, err
 	}
-	user, err := User(ctx, r)
+	user, err := userWith(r, keys)
 	if err != nil {
 		return t, err
 	}
@@ -54,7 +54,7 @@ func Try(ctx context.Context, r *clusterdir.Run, mayWrite bool) (Trial, error) {
 	for _, block := range blocks {
 		hasSameKeys := len(keys) > 0 && len(block.References) == 2 &&
 			block.References["access_key"] == "credential:"+accessCredential &&
-			block.References["secret_key"] == "credential:"+secretCredential
+			block.References["secret_key"] == "credential:"+SecretCredential
 		if !hasSameKeys {
 			t.Doubts = append(t.Doubts, "The backup store "+block.Name()+" was not tried, because the directory lacks its keys.")
 			continue

@@ -22,6 +22,14 @@ var described = []string{
 	":(glob)*.hcl", ":(glob)*.tf", ":(glob)*.tf.json", ":(glob)*.tfvars", ":(glob)*.state",
 }
 
+// withLink adds the link to a shared folder of backups, if there is one.
+func (t tree) withLink(pathspecs []string) []string {
+	if t.dir.SharedBackups() == "" {
+		return pathspecs
+	}
+	return append(slices.Clip(pathspecs), clusterdir.BackupsDir)
+}
+
 // change is a file that differs from the last commit.
 type change struct {
 	name      string
@@ -31,11 +39,11 @@ type change struct {
 func (t tree) uncommitted(ctx context.Context) ([]change, error) {
 	// Unlike --porcelain, --short prints paths relative to the directory.
 	status := []string{"-c", "status.relativePaths=true", "-c", "color.status=false", "status", "--short", "--no-branch", "--untracked-files=all", "--"}
-	changed, err := t.git(ctx, slices.Concat(status, described)...)
+	changed, err := t.git(ctx, slices.Concat(status, t.withLink(described))...)
 	if err != nil {
 		return nil, err
 	}
-	ignored, err := t.git(ctx, slices.Concat([]string{"ls-files", "--others", "--ignored", "--exclude-standard", "--"}, essential)...)
+	ignored, err := t.git(ctx, slices.Concat([]string{"ls-files", "--others", "--ignored", "--exclude-standard", "--"}, t.withLink(essential))...)
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +73,18 @@ func (t tree) commitCommands(changes []change) []string {
 	return append(commands, t.command("commit", "--message", "Update the cluster"))
 }
 
-func abbreviate(changes []change) string {
-	const shown = 3
+func namesOf(changes []change) []string {
 	var names []string
-	for _, c := range changes[:min(len(changes), shown)] {
+	for _, c := range changes {
 		names = append(names, c.name)
 	}
-	if len(changes) > shown {
-		names = append(names, fmt.Sprintf("and %d more", len(changes)-shown))
+	return names
+}
+
+func abbreviate(names []string) string {
+	const shown = 3
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
 	}
-	return strings.Join(names, ", ")
+	return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 }

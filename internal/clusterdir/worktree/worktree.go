@@ -1,5 +1,5 @@
 // Package worktree asks git whether a fresh clone of a cluster's directory would contain what this copy contains. It
-// writes nothing, and asks no remote.
+// changes no repository. Only [FreshClone] asks a remote.
 package worktree
 
 import (
@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -19,11 +20,15 @@ import (
 )
 
 // tree is a directory within a work tree of git.
-type tree struct{ dir clusterdir.Directory }
+type tree struct {
+	dir   clusterdir.Directory
+	env   []string // further variables for git
+	input string   // for git
+}
 
-// Tasks returns what makes a fresh clone complete. A directory that is not kept in git has none.
+// Tasks returns what publishes the changes on the present branch. A directory that is not kept in git has none.
 func Tasks(ctx context.Context, dir clusterdir.Directory) []clusterdir.Task {
-	tasks, err := tree{dir}.tasks(ctx)
+	tasks, err := tree{dir: dir}.tasks(ctx)
 	if err != nil {
 		return []clusterdir.Task{{Text: fmt.Sprintf("Git cannot say whether the directory is committed: %v. Install or repair git.", err)}}
 	}
@@ -32,7 +37,7 @@ func Tasks(ctx context.Context, dir clusterdir.Directory) []clusterdir.Task {
 
 // IsCommitted reports whether the directory is kept in git, and has no change that could be committed.
 func IsCommitted(ctx context.Context, dir clusterdir.Directory) bool {
-	t := tree{dir}
+	t := tree{dir: dir}
 	if kept, _ := t.isKeptInGit(ctx); !kept { // Tasks reports the error.
 		return false
 	}
@@ -48,35 +53,35 @@ func (t tree) tasks(ctx context.Context) ([]clusterdir.Task, error) {
 	if err != nil {
 		return nil, err
 	}
-	remote := t.compareUpstream(ctx)
+	return t.publish(files, t.compareUpstream(ctx)), nil
+}
 
+// publish returns at most one task.
+func (t tree) publish(files []change, remote upstream) []clusterdir.Task {
 	var task clusterdir.Task
 	switch {
 	case len(files) > 0:
-		task.Text = fmt.Sprintf("A fresh clone would lack the changes to %s. Review and commit them.", abbreviate(files))
+		task.Text = fmt.Sprintf("A fresh clone would lack the changes to %s. Review and commit them.", abbreviate(namesOf(files)))
 		task.Commands = t.commitCommands(files)
 	case remote.isBehind:
 		task.Text = "A fresh clone would have later changes than this copy. Pull them."
 	case remote.isAhead:
 		task.Text = "A fresh clone would lack commits of this copy. Push them."
 	default:
-		return nil, nil
+		return nil
 	}
 	if remote.isBehind {
-		task.Commands = append(task.Commands, t.command("pull", "--no-rebase", "--no-edit"))
+		task.Commands = append(task.Commands, remote.pull)
 	}
 	if remote.isAhead || (remote.push != "" && len(files) > 0) {
 		task.Commands = append(task.Commands, remote.push)
 	}
-	return []clusterdir.Task{task}, nil
+	return []clusterdir.Task{task}
 }
 
 // isKeptInGit is false for a directory that only happens to lie in the checkout of another project.
 func (t tree) isKeptInGit(ctx context.Context) (bool, error) {
-	own, err := filepath.Abs(string(t.dir))
-	if err == nil {
-		own, err = filepath.EvalSymlinks(own)
-	}
+	own, err := realPath(string(t.dir))
 	if err != nil {
 		return false, err
 	}
@@ -88,6 +93,14 @@ func (t tree) isKeptInGit(ctx context.Context) (bool, error) {
 	}
 	tracked, err := t.git(ctx, "ls-files")
 	return tracked != "", err
+}
+
+func realPath(path string) (string, error) {
+	absolute, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
 }
 
 // topLevel returns the nearest folder with a repository, or "".
@@ -104,40 +117,39 @@ func topLevel(folder string) string {
 	}
 }
 
-// upstream says how this copy relates to its remote, as of the last fetch.
+// upstream says how this copy relates to a branch of its remote.
 type upstream struct {
-	push              string // the command; empty without a remote
+	push, pull        string // the commands; empty without a remote
 	isAhead, isBehind bool
 }
 
+// compareUpstream goes by the last fetch.
 func (t tree) compareUpstream(ctx context.Context) upstream {
 	commits, err := t.git(ctx, "rev-list", "--left-right", "HEAD...@{upstream}", "--", ".")
 	if err != nil {
 		return t.compareRemotes(ctx)
 	}
-	return upstream{push: t.command("push"), isAhead: strings.Contains(commits, "<"), isBehind: strings.Contains(commits, ">")}
+	return upstream{push: t.command("push"), pull: t.command("pull", "--no-rebase", "--no-edit"),
+		isAhead: strings.Contains(commits, "<"), isBehind: strings.Contains(commits, ">")}
 }
 
 // compareRemotes is for a branch that tracks none, and for a detached HEAD.
 func (t tree) compareRemotes(ctx context.Context) upstream {
-	listed, _ := t.git(ctx, "remote") // The caller has seen git work.
-	remotes := strings.Fields(listed)
-	if len(remotes) == 0 {
+	remote, _ := t.chooseRemote(ctx) // The caller has seen git work.
+	if remote == "" {
 		return upstream{}
 	}
-	remote := remotes[max(0, slices.Index(remotes, "origin"))]
 	unpushed, err := t.git(ctx, "rev-list", "HEAD", "--not", "--remotes", "--", ".")
 	u := upstream{push: t.command("push", "--set-upstream", remote, "HEAD"), isAhead: err != nil || unpushed != ""}
-	if branch, _ := t.git(ctx, "branch", "--show-current"); branch == "" {
-		commit, _ := t.git(ctx, "rev-parse", "--short", "HEAD")
-		u.push = t.command("push", remote, "HEAD:refs/heads/cluster-"+strings.TrimSpace(commit))
+	if t.line(ctx, "branch", "--show-current") == "" {
+		u.push = t.command("push", remote, "HEAD:refs/heads/cluster-"+t.line(ctx, "rev-parse", "--short", "HEAD"))
 	}
 	return u
 }
 
 // Restore returns the command that brings back the last other version of a file, if git has one.
 func Restore(ctx context.Context, dir clusterdir.Directory, name string) []string {
-	t := tree{dir}
+	t := tree{dir: dir}
 	if kept, _ := t.isKeptInGit(ctx); !kept {
 		return nil
 	}
@@ -155,12 +167,25 @@ func Restore(ctx context.Context, dir clusterdir.Directory, name string) []strin
 func (t tree) git(ctx context.Context, arguments ...string) (string, error) {
 	process := exec.CommandContext(ctx, "git", append([]string{"--no-optional-locks"}, arguments...)...)
 	process.Dir = string(t.dir)
+	process.Env = slices.Concat(process.Environ(), withoutQuestions, t.env)
+	process.Stdin = strings.NewReader(t.input)
+	process.WaitDelay = time.Second // SSH may leave a shared connection behind, which keeps the pipes open.
+	detach(process)
 	out, err := process.Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		first, _, _ := strings.Cut(string(failed.Stderr), "\n")
-		return "", errors.New(cmp.Or(first, failed.Error()))
+		return "", errors.New(cmp.Or(strings.TrimSpace(first), failed.Error()))
+	}
+	if errors.Is(err, exec.ErrWaitDelay) {
+		return string(out), nil
 	}
 	return string(out), err
+}
+
+// line returns the short answer of a command, or "" if it fails.
+func (t tree) line(ctx context.Context, arguments ...string) string {
+	out, _ := t.git(ctx, arguments...)
+	return strings.TrimSpace(out)
 }
 
 func (t tree) command(arguments ...string) string {

@@ -124,19 +124,31 @@ func (p *person) git(arguments ...string) string {
 // sharesWith commits and pushes the directory. The others pull it, which fails if their commands have left a conflict.
 func (p *person) sharesWith(others ...*person) {
 	p.t.Helper()
-	p.git("init", "--initial-branch=main")
+	p.joinsRepository()
+	p.sharesBackups()
 	p.git("add", "--all")
 	p.git("commit", "--allow-empty", "--message", "Keep the cluster")
-	p.git("push", p.dir+"/origin", "main")
+	p.git("push", "origin", "main")
 	for _, other := range others {
-		other.git("init", "--initial-branch=main")
-		other.git("pull", "--ff-only", p.dir+"/origin", "main")
+		other.joinsRepository()
+		other.git("pull", "--ff-only", "origin", "main")
 	}
 }
 
-// copiesBackupsTo hands over what a team without an object store keeps outside git.
-func (p *person) copiesBackupsTo(other *person) {
-	run("", "cp", "-R", p.path("prod/backups"), other.path("prod"))
+func (p *person) joinsRepository() {
+	p.git("init", "--initial-branch=main")
+	p.git("config", "remote.origin.url", p.dir+"/origin")
+}
+
+// sharesBackups makes prod/backups a link to the office's folder, as a team without an object store does once.
+func (p *person) sharesBackups() {
+	own, shared := p.path("prod/backups"), p.dir+"/backups"
+	if _, err := os.Stat(shared); err == nil {
+		return
+	}
+	must.NoError(p.t, os.MkdirAll(own, 0o700))
+	must.NoError(p.t, os.Rename(own, shared))
+	must.NoError(p.t, os.Symlink(shared, own))
 }
 
 func write(path string, content []byte) {

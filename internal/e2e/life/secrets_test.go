@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -19,8 +20,8 @@ func (s *story) requireNoSecretInClear() {
 	if found := secret.FindString(s.transcript.String()); found != "" {
 		s.t.Fatalf("a command has shown %q", found)
 	}
-	for _, p := range []*person{s.alice, s.bob, s.carol, s.dave} {
-		files := os.DirFS(p.path("prod"))
+	for _, folder := range append(must.Get(filepath.Glob(s.dir+"/*/prod")), must.Get(filepath.Glob(s.dir+"/backups"))...) {
+		files := os.DirFS(folder)
 		must.NoError(s.t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 			// Programs contain these words, and the bake searches the image itself.
 			hasPrograms := name == clusterdir.ImageDir || name == clusterdir.OutDir+"/packer"
@@ -32,7 +33,7 @@ func (s *story) requireNoSecretInClear() {
 				return err
 			}
 			if found := secret.Find(must.Get(fs.ReadFile(files, name))); found != nil {
-				return fmt.Errorf("%s's %s contains %q", p.name, name, found)
+				return fmt.Errorf("%s/%s contains %q", folder, name, found)
 			}
 			return nil
 		}))

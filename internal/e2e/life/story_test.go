@@ -144,8 +144,6 @@ func (s *story) completes(p *person) {
 
 func (s *story) findNothingToDo() {
 	s.alice.sharesWith(s.bob, s.carol)
-	s.bob.gets(hasSteps, "imagebuild status prod", "NOT PROVEN: no backup was found")
-	s.alice.copiesBackupsTo(s.bob)
 	s.bob.does(up, "There is nothing to do.")
 	s.bob.does("imagebuild up prod --dry-run", "There is nothing to do.")
 	s.bob.does("imagebuild status prod", "prod-1", "prod-2", "prod-3", "yes, from the backup")
@@ -179,6 +177,7 @@ func (s *story) upgrade() {
 	holder := s.carol.begins(unseal + " --wait")
 	holder.awaitOutput("staying until")
 	s.alice.sharesWith(s.bob)
+	s.bob.runs("rm prod/backups/*.image.*")
 	s.bob.does(up, "because this computer lacks it", "serves with 3 of 3 nodes")
 	holder.signal(os.Interrupt)
 	holder.awaitEnd()

@@ -90,7 +90,6 @@ func (s *story) upgradeAlone() {
 	before := s.alice.record().Image
 	s.alice.edits(template, `parameters = \{`, "parameters = {\n    journal_size = \"256M\"")
 	s.upAlone()
-	s.alice.copiesBackupsTo(s.bob)
 	if status := s.bob.does("imagebuild status prod", s.bob.record().Image.Version, "SELF-UNSEAL"); strings.Contains(status, before.Version) {
 		s.t.Fatalf("a node still runs the image %s", before.Version)
 	}

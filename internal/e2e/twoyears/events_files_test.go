@@ -103,8 +103,11 @@ func (s *story) repairIfNamed(message string) bool {
 }
 
 func (s *story) cloneIsCleaned() bool {
-	s.happens("%s deletes the files that git ignores.", s.onDuty.owner)
+	s.happens("%s deletes the files that git ignores, and empties the folder of the backups.", s.onDuty.owner)
 	s.onDuty.discard()
+	for _, name := range s.onDuty.glob(copies + "/*") {
+		s.onDuty.remove(name)
+	}
 	return true
 }
 

@@ -110,7 +110,7 @@ func (p *process) say(sentence string) { fmt.Fprintln(p.stderr, sentence) }
 
 func (p *process) openWith(provider clusterdir.Provider) (*clusterdir.Run, error) {
 	access, err := credentials.Open("prod", p.identity)
-	return &clusterdir.Run{Dir: "prod", Provider: provider, Access: modelAccess{access, p.model}, Options: p.options,
+	return &clusterdir.Run{Dir: "prod", Provider: provider, Platforms: p.model.platforms(), Access: modelAccess{access, p.model}, Options: p.options,
 		Program: filepath.Join(p.model.programs, "imagebuild"), Say: p.say, Output: p.stderr}, err
 }
 

@@ -187,7 +187,6 @@ func (s *story) loseEverything() {
 	}
 	s.forgetful = false
 	s.takeOver(pick(s, s.admins()))
-	copyTree(witness.path(copies), s.onDuty.path(copies))
 
 	s.drawInterruption()
 	s.administer(up+" --restore "+copies, maxReferrals)

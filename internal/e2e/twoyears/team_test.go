@@ -81,9 +81,13 @@ func (s *story) labState() string { return filepath.Join(s.dir, "lab.state") }
 func (s *story) attach(c *computer) { must.Do(os.Symlink(s.labState(), c.path("prod/lab.state"))) }
 
 // discard frees the space of a computer. The lab's process may still use its link.
-func (c *computer) discard() {
-	c.remove("prod/out")
-	c.remove(copies)
+func (c *computer) discard() { c.remove("prod/out") }
+
+// shareBackups moves the backups to a folder that every clone finds through a committed link.
+func (s *story) shareBackups(c *computer) {
+	shared := filepath.Join(s.dir, "backups")
+	must.Do(os.Rename(c.path(copies), shared))
+	must.Do(os.Symlink(shared, c.path(copies)))
 }
 
 func (s *story) admins() []*person { return where(s.people, func(p *person) bool { return p.isAdmin }) }
@@ -153,6 +157,7 @@ func (s *story) begin(template string) {
 	s.onDuty = s.people[0]
 	copyTree(filepath.Join(template, "prod"), s.onDuty.path("prod"))
 	s.attach(s.onDuty.computer)
+	s.shareBackups(s.onDuty.computer)
 	s.createRepository(s.onDuty.computer)
 	for _, p := range s.people[1:] {
 		s.clone(p.computer)

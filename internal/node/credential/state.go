@@ -34,8 +34,11 @@ func ReadState(root string) State {
 	return s
 }
 
-// ChangedNotice is followed by a colon and the names. Clients recognize it, so it must not be reworded.
-const ChangedNotice = "an admin has changed credentials, which are used until their source changes"
+// These notices are followed by a colon and the names. Clients recognize them, so they must not be reworded.
+const (
+	ChangedNotice = "an admin has changed credentials, which are used until their source changes"
+	RemovedNotice = "an admin has removed credentials"
+)
 
 // Notices describes the state for the node's status.
 func (s State) Notices() []string {
@@ -46,7 +49,7 @@ func (s State) Notices() []string {
 		}
 	}
 	add(ChangedNotice, s.Changed)
-	add("an admin has removed credentials", s.Removed)
+	add(RemovedNotice, s.Removed)
 	add("changed credentials could not be read or verified, and are not in use; send them again, or discard them with "+
 		"imagebuild node reload --restore-credential", s.Ignored)
 	return notices

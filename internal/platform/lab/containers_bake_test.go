@@ -22,7 +22,7 @@ func TestLabInContainersKeepsItsSecret(t *testing.T) {
 	const kernel = "cd /proc/sys; cat kernel/hostname kernel/pid_max kernel/core_pattern kernel/kptr_restrict net/ipv4/conf/all/rp_filter"
 	before := u.types(kernel)
 	u.start()
-	u.types("imagebuild status try", "3 of 3 voters serve", control.ContainerWarning)
+	u.types("imagebuild status try || test $? = 2", "exists only on this computer", "3 of 3 voters serve", control.ContainerWarning)
 	u.requireAllControls()
 	if testsuite.Slow {
 		u.upgrade()

@@ -67,8 +67,11 @@ func TestFirstLab(t *testing.T) {
 
 	m.follows("init try ")
 	k.removeAtEnd("try")
-	m.follows("up try\n", "Test its restore", "TLS name", "3 of 3 voters serve")
+	const needsAttention = 2
+	m.gets(needsAttention, "up try\n", "Test its restore", "TLS name", "3 of 3 voters serve", "exists only on this computer")
 	m.follows("vault kv put")
+	m.Do("git config --global user.name alice; git config --global user.email alice@example.net")
+	m.follows("git init", "yes, from the backup")
 	m.follows("lab kill")
 	k.types("imagebuild lab status try", "The lab is off.")
 	m.follows("vault kv get", "example")

@@ -196,7 +196,7 @@ func (k *task) changeCredential(c *company) {
 }
 
 func (k *task) destroy(c *company) {
-	backups := "find prod/backups " + c.path("store") + " -name '*.snap.age'"
+	backups := "find prod/backups/ " + c.path("store") + " -name '*.snap.age'"
 	k.alice.keys = "prod\n"
 	k.alice.follows("imagebuild destroy prod\n", "The cluster prod is destroyed.")
 	k.types(backups, "prod/backups/prod.", "store/backups/prod/")

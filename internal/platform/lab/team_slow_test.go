@@ -60,8 +60,24 @@ func startProd(t *testing.T, makeKey func(*team, string)) *team {
 		}
 		p.types("imagebuild lab remove prod --yes")
 	})
+	p.publish()
 	p.startCluster()
 	return p
+}
+
+// committingStatus is imagebuild for a team that has committed each change, as the pages ask, before it looks at the status.
+const committingStatus = `#!/bin/sh
+if [ "$1 $2" = "status prod" ]; then
+	git -C prod add --all && git -C prod -c user.name=alice -c user.email=alice@example.net commit -qm change && git -C prod push -qu origin main
+fi >/dev/null 2>&1
+exec "${0%/*}/program/imagebuild" "$@"
+`
+
+// publish gives the directory a remote, and a shared folder for its backups.
+func (p *team) publish() {
+	p.types(`mkdir -p shared/backups bin/program; ln -s "$PWD/shared/backups" prod/backups; mv bin/imagebuild bin/program; ln -s ../hostcheck bin/program
+		git init -q --bare -b main shared/prod.git; git -C prod init -q -b main; git -C prod remote add origin "$PWD/shared/prod.git"`)
+	must.NoError(p.t, os.WriteFile(filepath.Join(p.home, "bin/imagebuild"), []byte(committingStatus), 0o755))
 }
 
 func (p *team) startCluster() {

@@ -201,8 +201,8 @@ var counterparts = map[string]counterpart{
 
 func (i *incident) status() (shown string, r *Report) {
 	i.b.Warnings = i.agent.Warnings(time.Now().Add(i.later))
-	run := &clusterdir.Run{Dir: i.dir, Provider: i.site, Access: reader{}}
-	r = summarize(i.t.Context(), run, i.View, scan.Options{})
+	run := &clusterdir.Run{Dir: i.dir, Provider: i.site, Platforms: i.site.platforms(), Access: reader{}}
+	r = summarize(i.t.Context(), run, i.View, scan.Options{}, sameCopy)
 	return fmt.Sprint(r.Headline(), r.Summary(), r.WarningSentences(), r.Tasks), r
 }
 

@@ -48,8 +48,8 @@ func TestBlockedConnectionsGetTheNarrowestLineAndNoTask(t *testing.T) {
 			c := healthyCluster(t)
 			c.Nodes[0].Status.Blocked = test.a
 			c.Nodes[1].Status.Blocked = test.b
-			run := &clusterdir.Run{Dir: c.dir, Provider: siteWithEgress{c.site, []string{"db.example.net:5432"}}, Access: reader{}}
-			r := summarize(t.Context(), run, c.View, scan.Options{})
+			run := &clusterdir.Run{Dir: c.dir, Provider: siteWithEgress{c.site, []string{"db.example.net:5432"}}, Platforms: c.site.platforms(), Access: reader{}}
+			r := summarize(t.Context(), run, c.View, scan.Options{}, sameCopy)
 			shown := fmt.Sprint(r.BlockedConnections())
 			if len(r.Tasks) > 0 || (r.Blocked == nil) != (test.want == nil) {
 				t.Errorf("got %s, and the tasks %v", shown, r.Tasks)

@@ -1,6 +1,7 @@
 package clusterstatus
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,11 +19,13 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -36,6 +39,7 @@ type site struct {
 	seal      string // empty: shamir
 
 	launchFailure string
+	sink          string // empty: a file
 }
 
 func (s site) LaunchFailure(context.Context, *clusterdir.Run) string { return s.launchFailure }
@@ -50,8 +54,28 @@ func (site) Locate(context.Context, *clusterdir.Run) (clusterdir.Location, error
 	return clusterdir.Location{}, nil
 }
 
-func (site) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
+func (s site) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
+	if s.sink != "" {
+		return bytes.Replace(nodeConfig(), []byte(`sink "file" {}`), []byte(s.sink), 1), nil
+	}
 	return nodeConfig(), nil
+}
+
+// sitePlatform opens every directory as one site.
+type sitePlatform struct {
+	clusterdir.Platform
+	site site
+}
+
+func (s site) platforms() []clusterdir.Platform { return []clusterdir.Platform{sitePlatform{site: s}} }
+
+func (sitePlatform) Name() string                                             { return "site" }
+func (sitePlatform) Recognizes(clusterdir.Directory) bool                     { return true }
+func (p sitePlatform) Open(clusterdir.Directory) (clusterdir.Provider, error) { return p.site, nil }
+
+// sameCopy stands for a remote that has the directory as it is.
+func sameCopy(_ context.Context, dir clusterdir.Directory) *worktree.Clone {
+	return &worktree.Clone{Dir: dir}
 }
 
 // reader panics at every use of a private key or a login.
@@ -67,6 +91,7 @@ var directoryFiles = sync.OnceValue(func() map[string][]byte {
 	set := must.Get(keys.Make("prod", people, nil))
 	set.SetThreshold(len(personalKeys))
 	files := set.Files
+	files["keys/node-names.txt"] = []byte("vault.example.net\n")
 	maps.Copy(files, must.Get(bake.Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "vm"})))
 	return files
 })
@@ -84,9 +109,8 @@ func healthyCluster(t *testing.T) *cluster {
 	for name, content := range directoryFiles() {
 		c.write(name, content)
 	}
-	c.image = must.Get(bake.Described(c.dir, clusterdir.View{}))
-	c.image.RootHash = strings.Repeat("a", 64)
-	must.Do(c.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Image: c.image} }))
+	must.Do(os.Symlink(t.TempDir(), c.dir.Path(backups.CopiesDir)))
+	c.describeImage()
 	now := time.Now()
 	event := operator.BackupEvent{At: now.Add(-3 * time.Hour), ClusterID: "id"}
 	members := &operator.Members{Current: true}
@@ -113,6 +137,13 @@ func healthyCluster(t *testing.T) *cluster {
 	return c
 }
 
+// describeImage records the image of the present template.
+func (c *cluster) describeImage() {
+	c.image = must.Get(bake.Described(c.dir, clusterdir.View{}))
+	c.image.RootHash = strings.Repeat("a", 64)
+	must.Do(c.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Image: c.image} }))
+}
+
 func (c *cluster) write(name string, content []byte) {
 	must.Do(os.MkdirAll(filepath.Dir(c.dir.Path(name)), 0o755))
 	must.Do(os.WriteFile(c.dir.Path(name), content, 0o644))
@@ -123,6 +154,13 @@ func (c *cluster) silence(nodes ...int) {
 		c.Nodes[i].Status = nil
 		c.Nodes[i].Err = errors.New("no route to host")
 	}
+}
+
+func (c *cluster) destroy() {
+	c.Nodes = nil
+	must.Do(c.dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.Teardown = clusterdir.Teardown{Author: "alice", Time: time.Now(), Finished: true}
+	}))
 }
 
 func (c *cluster) addOldServers() {
@@ -175,6 +213,23 @@ var situations = []struct {
 		c.silence(0, 1, 2)
 		must.Do(os.WriteFile(c.dir.Path(backups.ProgressFile), nil, 0o644))
 	}, Silent, 1, []string{"A restore has not finished", "--restore"}},
+	{"destroyed", func(c *cluster) { c.destroy() }, Destroyed, 2, []string{"--restore", "Expires next keys/"}},
+	{"destroyed without an image", func(c *cluster) {
+		c.destroy()
+		c.remove("backups/*.zst")
+	}, Destroyed, 3, []string{"a restore has to bake one", "--restore"}},
+	{"destroyed long ago", func(c *cluster) {
+		c.destroy()
+		c.write(clusterdir.ClusterCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-11, 0, 0), Until: time.Now().AddDate(-1, 0, 0)}).PEM)
+	}, Destroyed, 2, []string{"keys/ca.pem has expired"}},
+	{"credential that the directory lacks", func(c *cluster) {
+		c.Nodes[1].Status.Notices = []string{credential.ChangedNotice + ": strongroom.seal.token"}
+	}, Serving, 1, []string{"--restore-credential strongroom.seal.token"}},
+	{"credential outside the folder of keys", func(c *cluster) {
+		c.write("rack.hcl", []byte(`credentials = ["strongroom.seal.ca=certificates/seal.pem"]`))
+		c.Nodes[1].Status.Notices = []string{credential.ChangedNotice + ": strongroom.seal.ca", credential.RemovedNotice + ": strongroom.seal.token"}
+	}, Serving, 0, nil},
+	{"failed backup", func(c *cluster) { c.Nodes[0].Status.Backups.Failing = true }, Serving, 1, []string{"node logs", "snapshot take"}},
 	{"all silent", func(c *cluster) { c.silence(0, 1, 2) }, Silent, 1, []string{"a, b, c", "no route to host", "Quorum unknown"}},
 	{"all kept", func(c *cluster) {
 		c.silence(0, 1, 2)
@@ -278,8 +333,8 @@ func TestEachSituationGetsItsStateAndTasks(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := healthyCluster(t)
 			test.change(c)
-			run := &clusterdir.Run{Dir: c.dir, Provider: c.site, Access: reader{}}
-			r := summarize(t.Context(), run, c.View, scan.Options{Now: time.Now(), MaxAge: scan.DefaultMaxAge})
+			run := &clusterdir.Run{Dir: c.dir, Provider: c.site, Platforms: c.site.platforms(), Access: reader{}}
+			r := summarize(t.Context(), run, c.View, scan.Options{Now: time.Now(), MaxAge: scan.DefaultMaxAge}, sameCopy)
 			shown := fmt.Sprint(r.Headline(), r.Summary(), r.Tasks)
 			if r.State != test.state || len(r.Tasks) != test.tasks {
 				t.Errorf("got %s with %d tasks, want %s with %d: %s", r.State, len(r.Tasks), test.state, test.tasks, shown)

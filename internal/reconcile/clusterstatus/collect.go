@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
@@ -16,10 +17,13 @@ import (
 // collector fills in a report.
 type collector struct {
 	*Report
-	run  *clusterdir.Run
-	view clusterdir.View
-	due  comparison.Result
+	run   *clusterdir.Run
+	view  clusterdir.View
+	due   comparison.Result
+	clone cloner
 }
+
+type cloner func(context.Context, clusterdir.Directory) *worktree.Clone
 
 // Collect changes nothing, except that the nodes record a key holder's proof. A part that it cannot determine becomes a
 // task, so that the other parts are still shown.
@@ -28,12 +32,12 @@ func Collect(ctx context.Context, r *clusterdir.Run, feeds scan.Options) (*Repor
 	if err != nil {
 		return nil, err
 	}
-	return summarize(ctx, r, v, feeds), ctx.Err()
+	return summarize(ctx, r, v, feeds, worktree.FreshClone), ctx.Err()
 }
 
-func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds scan.Options) *Report {
+func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds scan.Options, clone cloner) *Report {
 	cluster := r.Provider.Cluster()
-	c := &collector{run: r, view: v, Report: &Report{
+	c := &collector{run: r, view: v, clone: clone, Report: &Report{
 		Schema: Schema, Time: time.Now().UTC(), Cluster: cluster.Name, Address: v.Address(cluster),
 		Nodes: []Node{}, Expiry: []Ending{}, Tasks: []clusterdir.Task{}, Directory: Comparison{Differences: []string{}},
 	}}
@@ -43,6 +47,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkOwnKeys()
 	c.checkTeardown()
 	if c.State == Destroyed {
+		c.listExpiry()
 		c.checkRecovery(ctx, shares.Read(r, v))
 		c.checkAudit(ctx)
 		c.adviseAfterTeardown()

@@ -14,12 +14,24 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-func (c *collector) checkExpiry() {
+// listExpiry asks for nothing, because a destroyed cluster needs no renewal before its restore.
+func (c *collector) listExpiry() expiryreport.List {
 	l := expiryreport.List{Asked: len(c.view.Nodes), Now: c.Time}
 	l.Add("this machine", expiry.Evaluate(c.ownExpiryDates(), c.Time))
 	for _, n := range c.view.Select(clusterdir.Node.Answers) {
 		l.Add(n.Name, n.Status.Expiring(c.Time))
 	}
+	for _, e := range l.Entries {
+		if !e.Expires.IsZero() {
+			c.Expiry = append(c.Expiry, Ending{e.Entry, e.Nodes})
+		}
+	}
+	slices.SortStableFunc(c.Expiry, func(a, b Ending) int { return a.Expires.Compare(b.Expires) })
+	return l
+}
+
+func (c *collector) checkExpiry() {
+	l := c.listExpiry()
 	for _, e := range l.Due() {
 		c.ask(l.Sentence(e) + ": " + e.Remedy)
 	}
@@ -27,11 +39,7 @@ func (c *collector) checkExpiry() {
 		if e.State == expiry.Unknown && !e.Expected && c.State == Serving {
 			c.ask(fmt.Sprintf("No end date is known for %s on %s: %s.", e.Name, l.Where(e), e.Unknown), c.run.Dir.Command("node status", "--expiry"))
 		}
-		if !e.Expires.IsZero() {
-			c.Expiry = append(c.Expiry, Ending{e.Entry, e.Nodes})
-		}
 	}
-	slices.SortStableFunc(c.Expiry, func(a, b Ending) int { return a.Expires.Compare(b.Expires) })
 }
 
 // ownExpiryDates lists the directory's CAs, and the certificate of a person who cannot issue their own.

@@ -123,8 +123,22 @@ func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	}
 	for _, finding := range order {
 		nodes := affected[finding]
-		c.ask(fmt.Sprintf("On %s, %s.", clusterdir.List(nodes), finding), c.run.Dir.Command("node logs", "--node", nodes[0].Name, "--lines", "100"))
+		text := fmt.Sprintf("On %s, %s.", clusterdir.List(nodes), finding)
+		if names, _ := keys.StrayCredentials(c.run.Dir, finding); len(names) > 0 {
+			c.askAboutCredentials(text, names)
+			continue
+		}
+		c.ask(text, c.run.Dir.Command("node logs", "--node", nodes[0].Name, "--lines", "100"))
 	}
+}
+
+func (c *collector) askAboutCredentials(finding string, names []string) {
+	flags := []string{"--all"}
+	for _, name := range names {
+		flags = append(flags, "--restore-credential", name)
+	}
+	c.ask(finding+" New machines would differ, so an admin must make the same change in the directory (see imagebuild help change-credential), "+
+		"or take it back with this command.", c.run.Dir.Command("node reload", flags...))
 }
 
 // findings returns those of node status, without what the faults and the key holders' tasks say already.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/node/binding"
@@ -41,6 +41,7 @@ type served struct {
 	*cluster
 	sink      snapshot.Sink
 	diskKeyTo string
+	clone     cloner
 }
 
 func (s *served) useBucket() string {
@@ -71,7 +72,7 @@ func (s *served) start() func(operator.Role) *clusterdir.Run {
 		for i := range s.Nodes {
 			s.Nodes[i].Node = must.Get(session.Nodes(address))[0]
 		}
-		r := &clusterdir.Run{Dir: s.dir, Provider: s.site, Access: reader{}}
+		r := &clusterdir.Run{Dir: s.dir, Provider: s.site, Platforms: s.site.platforms(), Access: reader{}}
 		if role == operator.Admin {
 			r.Access = must.Get(credentials.Open(s.dir, holder.NewIdentity(s.dir.Path("alice.txt"), nil)))
 		}
@@ -81,7 +82,7 @@ func (s *served) start() func(operator.Role) *clusterdir.Run {
 
 func (s *served) requireGaps(r *clusterdir.Run, want string) (shown string) {
 	s.t.Helper()
-	c := &collector{run: r, view: s.View, Report: &Report{Time: time.Now()}}
+	c := &collector{run: r, view: s.View, clone: s.clone, Report: &Report{Time: time.Now()}}
 	c.checkRecovery(s.t.Context(), shares.Read(r, s.View))
 	c.requireTaskForGaps()
 
@@ -144,14 +145,15 @@ var evidenceCases = map[string]struct {
 		s.write("backups/"+m.Archive+".json", must.Get(json.Marshal(m)))
 	}, "", "shares", "does not name its key shares", ""},
 	"no snapshot block": {func(s *served) { s.each(func(n *operator.NodeStatus) { n.Backups = nil }) }, "backup", "backup", "snapshot block", ""},
-	"bucket": {func(s *served) {
+	"bucket that only the nodes know": {func(s *served) {
 		s.remove("backups/*.age")
 		usualBackup().Write(s.t, s.useBucket())
-	}, "", "", "in s3:backups", ""},
+	}, "backup", "", "in s3:backups", ""},
 	"emptied bucket": {func(s *served) {
 		s.remove("backups/*.age")
 		s.useBucket()
 	}, "backup", "backup", "store contains no recent backup", "Take Copy"},
+	"given image":    {func(s *served) { s.write(bake.GivenFile, []byte("{}")) }, "image", "image", "only tries an image", ""},
 	"unproven share": {func(s *served) { s.remove("keys/shares/*bob*.proof") }, "shares", "shares", "1 of the 2", ""},
 	"rekey":          {func(s *served) { s.addShares(afterRekey, time.Now()) }, "", "", "yes", "Take Copy"},
 	"rekey after a lost share": {func(s *served) {
@@ -191,7 +193,6 @@ var evidenceCases = map[string]struct {
 	"missing password": {func(s *served) { s.write("rack.hcl", []byte(`password_file = "keys/bmc.age" # "keys/old.age"`)) },
 		"key_file", "key_file", ": keys/bmc.age cannot", ""},
 	"disk with another key": {func(s *served) { s.diskKeyTo = publicKey("bob") }, "recovery_key", "", "--replace-machine b", ""},
-	"not committed":         {func(s *served) { must.Do(exec.Command("git", "init", string(s.dir)).Run()) }, "git", "git", "commit", ""},
 }
 
 func (s *served) useTransit() {
@@ -206,7 +207,7 @@ func TestRecoveryRestsOnEvidenceAndUpClosesTheGaps(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onNodes := snapshot.File{Directory: t.TempDir()}
 			usualBackup().Write(t, onNodes.Directory)
-			s := &served{cluster: healthyCluster(t), sink: onNodes, diskKeyTo: recipientIn(clusterdir.RecoveryPublicKey)}
+			s := &served{cluster: healthyCluster(t), sink: onNodes, clone: sameCopy, diskKeyTo: recipientIn(clusterdir.RecoveryPublicKey)}
 			s.Nodes[1].Status.Binding = &binding.Status{}
 			test.change(s)
 			connect := s.start()

@@ -21,11 +21,18 @@ func (c *collector) checkTeardown() {
 	}
 }
 
+// adviseAfterTeardown leaves out what only a plain up would do, which refuses.
 func (c *collector) adviseAfterTeardown() {
+	needsUp := func(t clusterdir.Task) bool { return slices.ContainsFunc(t.Commands, c.isUp) }
+	c.Tasks = slices.DeleteFunc(c.Tasks, needsUp)
 	if newest := c.Recovery.Backup; newest != nil {
 		c.ask("If the cluster is needed again, an admin restores it.", backups.RestoreCommands(c.run.Dir, *newest)...)
 	}
 	c.ask("An admin can list what is left, and what it costs.", c.run.Dir.Command("destroy", "--dry-run"))
+}
+
+func (c *collector) isUp(command string) bool {
+	return command == c.up() || command == c.up("--update")
 }
 
 // offerRestore comes before the task to start the cluster.

@@ -2,6 +2,7 @@ package clusterstatus
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,19 +30,21 @@ func (r *Report) Headline() string {
 
 // Summary returns rows of a topic and a text. The texts may contain what nodes have sent.
 func (r *Report) Summary() [][]string {
-	if r.State == Destroyed {
-		return [][]string{{"Recoverable", r.describeRecovery()}, {"Last backup", r.age(r.Backup.Taken)}, {"Audit log", r.describeAudit()}}
+	recovery := [][]string{{"Recoverable", r.describeRecovery()}}
+	if untried := r.Recovery.Untried; len(untried) > 0 {
+		recovery = append(recovery, []string{"Not tried", strings.Join(untried, "; ")})
 	}
-	rows := [][]string{
-		{"Quorum", r.Quorum.describe()},
-		{"Recoverable", r.describeRecovery()},
+	if r.State == Destroyed {
+		return append(recovery, []string{"Last backup", r.age(r.Backup.Taken)}, []string{"Audit log", r.describeAudit()}, []string{"Expires next", r.nextEnding()})
+	}
+	rows := slices.Concat([][]string{{"Quorum", r.Quorum.describe()}}, recovery, [][]string{
 		{"Last backup", r.age(r.Backup.Taken)},
 		{"Restore test", r.describeRehearsal()},
 		{"Audit log", r.describeAudit()},
 		{"Expires next", r.nextEnding()},
 		{"Vulnerabilities", r.describeVulnerabilities()},
 		{"Directory", r.Directory.describe()},
-	}
+	})
 	if r.Warning != "" {
 		rows = append(rows, []string{"Warning", r.Warning})
 	}
@@ -60,9 +63,6 @@ func (r *Report) describeRecovery() string {
 	line := "yes, from the backup of " + where
 	if holders := r.Recovery.Holders; len(holders) > 0 {
 		line += ", with the shares of " + strings.Join(holders, ", ")
-	}
-	if !found.Decrypted {
-		line += "; only an admin's status tries the private keys"
 	}
 	return line
 }

@@ -79,11 +79,12 @@ func (c Computer) Edit(name, old, new string) {
 	}
 }
 
-// Commit puts the directory under version control as it is now. A clone also pushes it.
+// Commit puts the directory under version control as it is now, and pushes it.
 func (c Computer) Commit() {
 	c.t.Helper()
-	c.Expect(0, "cd "+Cluster+`; git init -q; git add -A; git -c user.name=a -c user.email=a@example.net commit -q --allow-empty -m cluster
-		[ -z "$(git remote)" ] || git push -q`)
+	c.Expect(0, "cd "+Cluster+`; git init -q -b main; git add -A; git -c user.name=a -c user.email=a@example.net commit -q --allow-empty -m cluster
+		[ -n "$(git remote)" ] || { git init -q --bare -b main "$HOME/origin"; git remote add origin "$HOME/origin"; }
+		git push -qu origin main`)
 }
 
 // Clone returns a computer that has only the person's key, and what version control takes from the directory.
@@ -92,9 +93,8 @@ func (c Computer) Clone() Computer {
 	c.Commit()
 	other := c
 	other.Home = c.t.TempDir()
-	remote := filepath.Join(c.t.TempDir(), Cluster+".git")
-	c.Expect(0, hints.Quote("git", "clone", "-q", "--bare", Cluster, remote))
-	other.Expect(0, hints.Quote("cp", "-a", c.Home+"/.ssh", ".")+"; "+hints.Quote("git", "clone", "-q", remote))
+	remote := strings.TrimSpace(c.Expect(0, "git -C "+Cluster+" remote get-url origin"))
+	other.Expect(0, hints.Quote("cp", "-a", c.Home+"/.ssh", ".")+"; "+hints.Quote("git", "clone", "-q", remote, Cluster))
 	return other
 }
 
