@@ -2,12 +2,14 @@ package backups
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
@@ -141,12 +143,28 @@ func (p *preparer) makeSeeds(r *clusterdir.Run) error {
 	if !r.IsAdmin() {
 		return nil
 	}
+	if hasExpiredCA(r.Dir) {
+		p.Untried = append(p.Untried, "the files of new machines, which a restore makes after it has renewed the CAs")
+		return nil
+	}
 	for _, m := range inv.Machines {
 		if _, err := inv.SeedFiles(&m); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasExpiredCA reports whether a file of CAs contains only expired ones.
+func hasExpiredCA(dir clusterdir.Directory) bool {
+	isValid := func(ca *x509.Certificate) bool { return time.Now().Before(ca.NotAfter) }
+	for _, name := range []string{clusterdir.ClusterCA, clusterdir.OperatorCA} {
+		cas, _, err := pki.ReadCertificates(dir.Path(name))
+		if err == nil && !slices.ContainsFunc(cas, isValid) {
+			return true
+		}
+	}
+	return false
 }
 
 // findOutsideFiles finds the files that open only because a clone is tried on this computer.
