@@ -21,8 +21,13 @@ const (
 // hugeExponent matches numbers whose digits would take very long to print.
 var hugeExponent = regexp.MustCompile(`[eE][+-]?\d{4}`)
 
-// Parse refuses a file that would overflow the stack, or take very long to evaluate.
+// Parse refuses a file that would overflow the stack, and makes an expression fail that would take very long to evaluate.
 func Parse(content []byte, path string) (*hclsyntax.Body, error) {
+	return new(Budget).Parse(content, path)
+}
+
+// Parse is [Parse] for files whose expressions refer to each other.
+func (b *Budget) Parse(content []byte, path string) (*hclsyntax.Body, error) {
 	if err := check(content, path); err != nil {
 		return nil, err
 	}
@@ -30,7 +35,9 @@ func Parse(content []byte, path string) (*hclsyntax.Body, error) {
 	if problems.HasErrors() {
 		return nil, problems
 	}
-	return file.Body.(*hclsyntax.Body), nil
+	body := file.Body.(*hclsyntax.Body)
+	b.meterGrowth(body)
+	return body, nil
 }
 
 // check leaves syntax errors to the parser.

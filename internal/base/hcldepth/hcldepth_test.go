@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -34,5 +37,28 @@ func TestWhatPassesCanBeEvaluated(t *testing.T) {
 func TestHugeNumberIsRefused(t *testing.T) {
 	if _, err := Parse([]byte("a = 1e999999999"), "file"); hints.Render(err) != "file:1: the number is out of range" {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestExpressionThatGrowsWithoutBoundFails(t *testing.T) {
+	const digits = "[0,1,2,3,4,5,6,7,8,9]"
+	for name, expression := range map[string]string{
+		"loops":      strings.Repeat("[for x in "+digits+" : ", 20) + "x" + strings.Repeat("]", 20),
+		"directives": `"` + strings.Repeat("%{for x in "+digits+"}", 20) + "x" + strings.Repeat("%{endfor}", 20) + `"`,
+		"doubling":   strings.Repeat(`[for x in `, 40) + `["x"]` + strings.Repeat(` : "${x}${x}"]`, 40),
+		"a product":  `"is ${` + strings.Repeat("1e999*", 10_000) + `1}"`,
+	} {
+		body := must.Get(Parse([]byte("a = "+expression), "file"))
+		if _, wrong := body.Attributes["a"].Expr.Value(nil); !strings.Contains(fmt.Sprint(wrong), "too large") {
+			t.Errorf("%s: got %.200v", name, wrong)
+		}
+	}
+}
+
+func TestMeteredExpressionKeepsItsValueAndItsVariables(t *testing.T) {
+	e := must.Get(Parse([]byte(`a = "%{for x in [{n = 1}, {n = 2}][*].n}${x * factor}%{endfor}"`), "file")).Attributes["a"].Expr
+	value, wrong := e.Value(&hcl.EvalContext{Variables: map[string]cty.Value{"factor": cty.NumberIntVal(3)}})
+	if wrong.HasErrors() || value.AsString() != "36" || len(e.Variables()) != 1 {
+		t.Errorf("got %#v and %v, with the variables %v", value, wrong, e.Variables())
 	}
 }

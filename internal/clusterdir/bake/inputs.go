@@ -80,7 +80,7 @@ func (c *recipe) listBlocks(w io.Writer, prefix string, blocks hclsyntax.Blocks)
 
 // listExpression writes a value. If only Packer can compute it, it writes the expression and the definitions behind it.
 func (c *recipe) listExpression(w io.Writer, expression hclsyntax.Expression, listed map[string]bool) {
-	if value, wrong := expression.Value(c.scope); !wrong.HasErrors() && value.IsWhollyKnown() {
+	if value, wrong := c.budget.Value(expression, c.scope); !wrong.HasErrors() && value.IsWhollyKnown() {
 		listValue(w, value)
 		return
 	}

@@ -1,6 +1,7 @@
 package bake
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -37,6 +38,7 @@ type template struct {
 	// definitions are the expressions behind names such as "var.mirror" and "local.packages".
 	definitions map[string]hclsyntax.Expression
 	scope       *hcl.EvalContext
+	budget      hcldepth.Budget
 }
 
 func readTemplate(dir clusterdir.Directory) (*template, error) {
@@ -60,7 +62,7 @@ func readTemplate(dir clusterdir.Directory) (*template, error) {
 		if err != nil {
 			return nil, err
 		}
-		body, err := hcldepth.Parse(t.files[path], path)
+		body, err := t.budget.Parse(t.files[path], path)
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +70,9 @@ func readTemplate(dir clusterdir.Directory) (*template, error) {
 		maps.Copy(assigned, body.Attributes)
 	}
 	t.define(assigned)
-	t.evaluate()
+	if err := t.evaluate(); err != nil {
+		return nil, err
+	}
 	return t, nil
 }
 
@@ -97,13 +101,13 @@ func (t *template) define(assigned hclsyntax.Attributes) {
 }
 
 // evaluate fills the scope. Definitions may refer to each other in any order, and those that only Packer knows stay out.
-func (t *template) evaluate() {
+func (t *template) evaluate() error {
 	t.scope = &hcl.EvalContext{
 		Variables: map[string]cty.Value{"path": cty.ObjectVal(map[string]cty.Value{"root": cty.StringVal(clusterdir.TemplateDir)})},
 		Functions: map[string]function.Function{
-			"file":   textFunction(t.readText),
-			"env":    textFunction(func(name string) (string, error) { return os.Getenv(name), nil }),
-			"concat": stdlib.ConcatFunc, "join": stdlib.JoinFunc, "merge": stdlib.MergeFunc, "trimspace": stdlib.TrimSpaceFunc,
+			"file":   t.textFunction(t.readText),
+			"env":    t.textFunction(func(name string) (string, error) { return os.Getenv(name), nil }),
+			"concat": stdlib.ConcatFunc, "join": t.joinFunction(), "merge": stdlib.MergeFunc, "trimspace": stdlib.TrimSpaceFunc,
 		},
 	}
 	values := map[string]map[string]cty.Value{"var": {}, "local": {}}
@@ -111,7 +115,10 @@ func (t *template) evaluate() {
 	for progress := true; progress; {
 		progress = false
 		for reference, expression := range pending {
-			value, wrong := expression.Value(t.scope)
+			value, wrong := t.budget.Value(expression, t.scope)
+			if err := t.budget.Err(); err != nil {
+				return fmt.Errorf("%s:%d: %s: %w", expression.Range().Filename, expression.Range().Start.Line, reference, err)
+			}
 			if wrong.HasErrors() {
 				continue
 			}
@@ -120,17 +127,40 @@ func (t *template) evaluate() {
 			t.scope.Variables[kind] = cty.ObjectVal(values[kind])
 			delete(pending, reference)
 			progress = true
+			_ = t.budget.Spend(len(values[kind])) // That was a copy of them all. The next evaluation reports an excess.
 		}
 	}
+	return nil
 }
 
-func textFunction(call func(string) (string, error)) function.Function {
+// joinFunction pays for the separators in advance, because it repeats them.
+func (t *template) joinFunction() function.Function {
+	return function.New(&function.Spec{
+		Params:   stdlib.JoinFunc.Params(),
+		VarParam: stdlib.JoinFunc.VarParam(),
+		Type:     function.StaticReturnType(cty.String),
+		Impl: func(arguments []cty.Value, _ cty.Type) (cty.Value, error) {
+			separator := arguments[0].AsString()
+			for _, list := range arguments[1:] {
+				if err := t.budget.Spend(len(separator) * list.LengthInt()); err != nil {
+					return cty.NilVal, err
+				}
+			}
+			return stdlib.JoinFunc.Call(arguments)
+		},
+	})
+}
+
+func (t *template) textFunction(call func(string) (string, error)) function.Function {
 	return function.New(&function.Spec{
 		Params: []function.Parameter{{Type: cty.String}},
 		Type:   function.StaticReturnType(cty.String),
 		Impl: func(arguments []cty.Value, _ cty.Type) (cty.Value, error) {
+			if err := t.budget.Err(); err != nil {
+				return cty.NilVal, err
+			}
 			result, err := call(arguments[0].AsString())
-			return cty.StringVal(result), err
+			return cty.StringVal(result), cmp.Or(err, t.budget.Spend(len(result)))
 		},
 	})
 }
@@ -215,7 +245,7 @@ func (b block) decode(name string, kind cty.Type, target any) {
 	if a == nil {
 		return
 	}
-	value, wrong := a.Expr.Value(b.template.scope)
+	value, wrong := b.template.budget.Value(a.Expr, b.template.scope)
 	if wrong.HasErrors() {
 		functions := strings.Join(slices.Sorted(maps.Keys(b.template.scope.Functions)), ", ")
 		b.refuse(a.NameRange, name+": "+wrong[0].Detail,
