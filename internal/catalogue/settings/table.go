@@ -172,6 +172,11 @@ func listener() []Setting {
 	})
 }
 
+// VaultTrailingLogs is how much of the Raft log a compaction keeps. A server that joins replays the log for as long as it has its
+// first entry, and Vault takes itself for removed if it sees the members of that time. With the server's 10,000, a quiet
+// cluster stays in that state for months. A lower value would send snapshots to standbys that autopilot still counts as healthy.
+const VaultTrailingLogs = "1000"
+
 func raft() []Setting {
 	const join = "use the join block of node.hcl; the agent joins after the node has been checked"
 	return slices.Concat([]Setting{
@@ -186,7 +191,9 @@ func raft() []Setting {
 		unsafe("snapshot_delay", "", "it slows the server down for tests", ""),
 		unsafe("raft_wal", "false", "this log store is experimental, and a node cannot return from it", ""),
 	},
-		each(number(1, 1<<40), "trailing_logs", "snapshot_threshold"),
+		only("vault", Setting{Name: "trailing_logs", Type: number(1, 1<<40), Default: VaultTrailingLogs}),
+		only("openbao", Setting{Name: "trailing_logs", Type: number(1, 1<<40)}),
+		each(number(1, 1<<40), "snapshot_threshold"),
 		each(duration, "snapshot_interval", "autopilot_reconcile_interval", "autopilot_update_interval"),
 		only("vault",
 			Setting{Name: "autopilot_redundancy_zone", Type: wordOrEmpty},

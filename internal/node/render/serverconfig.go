@@ -42,7 +42,11 @@ func ServerConfig(p server.Product, c node.Config, baked Baked) []byte {
 	w.block("storage", []string{"raft"}, func() {
 		w.set("path", p.Data)
 		w.set("node_id", c.NodeID)
-		w.merge(p, top.Block(settings.Raft), "", preset{"performance_multiplier", strconv.Itoa(c.Raft.PerformanceMultiplier)})
+		presets := []preset{{"performance_multiplier", strconv.Itoa(c.Raft.PerformanceMultiplier)}}
+		if p.ID == "vault" {
+			presets = append(presets, preset{"trailing_logs", settings.VaultTrailingLogs})
+		}
+		w.merge(p, top.Block(settings.Raft), "", presets...)
 		w.blocks(p, top.Block(settings.Raft))
 	})
 

@@ -13,6 +13,7 @@ storage "raft" {
   path                   = "/var/lib/vault"
   node_id                = "30313233-3435-4637-b839-616263646566"
   performance_multiplier = "1"
+  trailing_logs          = "1000"
 }
 
 seal "ocikms" {
