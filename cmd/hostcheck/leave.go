@@ -155,7 +155,10 @@ func retiredAtShutdown(ctx context.Context, joiner *cluster.Joiner, how cluster.
 		how.Wait = shutdownWait
 		err = joiner.Retire(ctx, how)
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, cluster.ErrRemovalUnconfirmed):
+		fmt.Println(hints.Line(err) + "; vault operator raft list-peers shows whether it is still a member")
+	case err != nil:
 		fmt.Println("this node stays a member: " + hints.Render(err))
 	}
 	return err == nil

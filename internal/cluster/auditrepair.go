@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -144,7 +142,7 @@ func (j *Joiner) mayStepDownForAudit(ctx context.Context, found serverState) err
 			return err
 		}
 	}
-	return j.requireNoRekey(ctx)
+	return j.requireNoRekey(ctx, j.server)
 }
 
 // wouldLoop ends the elections if no member can open a device: a node to which the leadership returns keeps it.
@@ -164,30 +162,6 @@ func requireNoCeremony(root string, activeSince time.Time) error {
 		isRunning := c != nil && c.Stage != keyshares.Finished && !c.Started.Before(activeSince.Truncate(time.Second))
 		if isRunning {
 			return fmt.Errorf("a %s is running", purpose.Noun())
-		}
-	}
-	return nil
-}
-
-// requireNoRekey finds a rekey that was started with the server's own API, as far as the server shows it to the agent.
-func (j *Joiner) requireNoRekey(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	for _, path := range []string{"sys/rekey/init", "sys/rekey-recovery-key/init", "sys/rotate/root/init", "sys/rotate/recovery/init"} {
-		var rekey struct {
-			Started bool
-			Data    struct{ Started bool }
-		}
-		err := j.server.Read(ctx, path, j.Session.Reveal(), &rekey)
-		switch vault.StatusCode(err) {
-		case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed:
-			continue // The path belongs to another seal or product, or the policy is older.
-		}
-		if err != nil {
-			return err
-		}
-		if rekey.Started || rekey.Data.Started {
-			return errors.New("a rekey is running")
 		}
 	}
 	return nil

@@ -32,6 +32,9 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 	if err := j.admitted(ctx); err != nil {
 		return "", err
 	}
+	if err := j.checkSharesStay(ctx, p); err != nil {
+		return "", err
+	}
 	// Before the request, because its response may be lost.
 	if err := ExpectCluster(j.StateDir, j.Identity.NodeID, p.leader.state.clusterID); err != nil {
 		return "", failed("check that the data partition has room", "cannot record which cluster this node joins: %w", err)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -84,6 +85,9 @@ type Retirement struct {
 	Waiting func(error)
 }
 
+// ErrRemovalUnconfirmed means that the node may or may not be a member. Its next start asks the active node.
+var ErrRemovalUnconfirmed = errors.New("this node has asked for its removal, which the cluster may have carried out")
+
 // Retire removes this node from its cluster for good: it waits until the cluster can lose it and no other node is being retired, steps
 // down, removes the peer and marks the data partition.
 func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
@@ -121,6 +125,10 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	} else {
 		d, requested := j.departure(how.Done), serverState{}
 		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d, &requested) })
+		wasRequested := requested.initialized
+		if err != nil && wasRequested {
+			return fmt.Errorf("%w: %w", ErrRemovalUnconfirmed, err)
+		}
 	}
 	if err != nil {
 		return err

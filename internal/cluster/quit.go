@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -35,13 +36,33 @@ func (j *Joiner) Quit(ctx context.Context, members []string, how Retirement) err
 }
 
 // activeOf returns the active node of the cluster with an id, or nil. An empty id matches any cluster of this name.
+// The restore of another cluster's backup changes the id, so a cluster that lists this node matches too.
 func (j *Joiner) activeOf(ctx context.Context, clusterID string, members []string) *checked {
-	for _, active := range j.actives(ctx, members) {
+	actives := j.actives(ctx, members)
+	for _, active := range actives {
 		if clusterID == "" || active.state.clusterID == clusterID {
 			return active
 		}
 	}
+	for _, active := range actives {
+		if j.isListedBy(ctx, active) {
+			return active
+		}
+	}
 	return nil
+}
+
+// isListedBy proves a membership, because no node id is used twice.
+func (j *Joiner) isListedBy(ctx context.Context, active *checked) bool {
+	if !j.Session.LogsIn() { // The restore has ended a token that was given.
+		return false
+	}
+	visitor := j.through(active)
+	visitor.Session = j.Session.forOtherClusters()
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	ids, _ := visitor.listedBy(ctx, active) // Without an answer, the cluster counts as another one.
+	return slices.Contains(ids, j.Identity.NodeID)
 }
 
 // errServesAgain ends a removal through another server. A node that serves may be active, and must step down first.

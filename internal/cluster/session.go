@@ -51,6 +51,8 @@ type Session struct {
 	ttl   time.Duration // of the token when it was last renewed
 	// refused is since when the server has refused every login or renewal; zero: it has not refused the last one.
 	refused time.Time
+	// elsewhere is nil until it is needed.
+	elsewhere *Session
 }
 
 const (
@@ -75,6 +77,17 @@ func NewSession(given reference.Secret, login func() *node.Auth, certificate fun
 		login = func() *node.Auth { return nil }
 	}
 	return &Session{Now: time.Now, Given: func() reference.Secret { return given }, auth: login, certificate: certificate}
+}
+
+// forOtherClusters returns a second session with the same login, so that a cluster which may be foreign neither sees nor replaces
+// this one's token.
+func (s *Session) forOtherClusters() *Session {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.elsewhere == nil {
+		s.elsewhere = NewSession(reference.Secret{}, s.auth, s.certificate)
+	}
+	return s.elsewhere
 }
 
 // Possible reports whether there is a token or a login.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+	"crypto/tls"
 	"errors"
 	"net/http"
 	"testing"
@@ -147,6 +149,61 @@ func TestDeadMemberOfThreeCanLeave(t *testing.T) {
 				t.Errorf("got %v after %d removals", err, removals)
 			}
 		})
+	}
+}
+
+func TestVoterThatHasMissedARestoreLeavesOnlyAClusterThatListsIt(t *testing.T) {
+	for name, leave := range waysOfASealedNode(t) {
+		for _, member := range []string{"node-1", "stranger"} {
+			t.Run(name+" beside "+member, func(t *testing.T) {
+				own, leader, id := pair(t)
+				leader.answers["sys/health"] = healthOf("restored")
+				leader.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+				leader.answers["sys/storage/raft/configuration"] = voters(member, "b", "c")
+				leader.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+				leader.answers["sys/storage/raft/remove-peer"] = object{}
+				j := sealedMember(t, own, id)
+				j.markMember(serverState{clusterID: "ours"})
+				leader.answers["auth/cert/login"] = loggedIn()
+				j.Session = NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Mount: "cert"} }, nil)
+				j.Certificate = func() (*tls.Certificate, error) { return &tls.Certificate{}, nil }
+
+				err := leave(j)
+
+				isListed := member == id.NodeID
+				if removals := leader.count("sys/storage/raft/remove-peer"); (err == nil) != isListed || (removals == 1) != isListed {
+					t.Errorf("got %v after %d removals", err, removals)
+				}
+				if !isListed && j.Session.HasToken() {
+					t.Error("the agent has taken the token of a foreign cluster for its own")
+				}
+			})
+		}
+	}
+}
+
+func TestRemovalThatAHungServerDoesNotConfirmIsNotCalledRefused(t *testing.T) {
+	t.Parallel()
+	own, leader, id := pair(t)
+	leader.answers["sys/health"] = http.StatusBadGateway // The unit that runs at a shutdown reaches no other server.
+	j := sealedMember(t, own, id)
+	own.answers["sys/health"] = fakeHealth(true, false)
+	own.answers["sys/leader"] = object{"leader_address": leader.url}
+	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+	own.answers["sys/storage/raft/configuration"] = voters("node-1", "b", "c")
+	own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+	own.answers["sys/storage/raft/remove-peer"] = http.StatusBadGateway
+	ctx, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+	own.after["sys/storage/raft/remove-peer"] = func() {
+		own.answers["sys/health"] = http.StatusBadGateway
+		giveUp()
+	}
+
+	err := j.Retire(ctx, now(func(string) {}))
+
+	if !errors.Is(err, ErrRemovalUnconfirmed) || j.isRetired(t) {
+		t.Errorf("got %v, and retired %t", err, j.isRetired(t))
 	}
 }
 
