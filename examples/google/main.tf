@@ -9,6 +9,7 @@ module "vault" {
   source = "../../modules/google"
 
   bucket_name      = var.bucket_name
+  client_port      = var.client_port
   disk_type        = var.disk_type
   dns_record       = var.dns_record
   existing_key     = var.existing_key

@@ -82,7 +82,7 @@ resource "google_compute_forwarding_rule" "api" {
   port_range = local.proxied ? "8200" : null
   target     = one(google_compute_region_target_tcp_proxy.api[*].id)
 
-  ports               = local.proxied ? null : ["8200"]
+  ports               = local.proxied ? null : [for port in concat([8200], local.client_ports) : tostring(port)]
   backend_service     = local.proxied ? null : google_compute_region_backend_service.api.id
   ip_address          = one(google_compute_address.api[*].address)
   allow_global_access = local.proxied ? null : true # clients may list networks of other regions
@@ -91,6 +91,11 @@ resource "google_compute_forwarding_rule" "api" {
     precondition {
       condition     = local.proxied || !module.node_config.issues_itself || var.tls_secret != null
       error_message = "A node reaches only itself through this load balancer, so with this pki_address it needs tls_secret."
+    }
+
+    precondition {
+      condition     = !local.proxied || var.client_port == null
+      error_message = "A proxy load balancer passes on only one port. Set either client_port or proxy_subnetwork."
     }
   }
 }

@@ -28,11 +28,13 @@ resource "google_compute_firewall" "members" {
 }
 
 locals {
-  rule_names = { 8200 = "operators", 9810 = "monitoring", 9811 = "operator-api" }
+  client_ports = var.client_port == null ? [] : [var.client_port]
+  rule_names   = { 8200 = "operators", 9810 = "monitoring", 9811 = "operator-api" }
 
   rules = merge(
     { for rule in module.node_config.ingress : local.rule_names[rule.port] => rule },
     { clients = { port = 8200, networks = local.proxied ? [] : module.node_config.clients } },
+    { for port in local.client_ports : "listener" => { port = port, networks = module.node_config.clients } },
   )
 }
 

@@ -82,6 +82,12 @@ variable "subnetwork" {
   }
 }
 
+variable "client_port" {
+  description = "The port of a client_listener block in extra_config, which the load balancer then passes on too."
+  type        = number
+  default     = null
+}
+
 variable "proxy_subnetwork" {
   description = "The name of the region's proxy-only subnetwork. It selects a proxy load balancer, which cannot limit its clients."
   type        = string

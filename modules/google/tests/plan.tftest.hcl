@@ -183,6 +183,35 @@ run "only_the_clients_pass_the_load_balancer" {
   }
 }
 
+run "the_port_for_clients_passes_the_load_balancer" {
+  command = plan
+
+  variables {
+    clients     = ["10.2.0.0/16"]
+    client_port = 8443
+  }
+
+  assert {
+    condition = (
+      google_compute_forwarding_rule.api.ports == toset(["8200", "8443"]) &&
+      one(one(google_compute_firewall.direct["listener"].allow).ports) == "8443" &&
+      one(google_compute_firewall.direct["listener"].source_ranges) == "10.2.0.0/16"
+    )
+    error_message = "The clients cannot reach their listener, or others can."
+  }
+}
+
+run "a_port_for_clients_behind_a_proxy_is_refused" {
+  command = plan
+
+  variables {
+    proxy_subnetwork = "proxies"
+    client_port      = 8443
+  }
+
+  expect_failures = [google_compute_forwarding_rule.api]
+}
+
 run "a_proxy_subnetwork_selects_a_proxy_load_balancer" {
   command = plan
 
