@@ -124,6 +124,9 @@ func (u *up) rounds(ctx context.Context) error {
 		if err := u.keepFindings(p); err != nil {
 			return err
 		}
+		if err := u.writeSealFiles(ctx, p); err != nil {
+			return err
+		}
 		u.excuseMissingCopies(p)
 		if len(p.actions) == 0 && p.blocked != nil {
 			return p.blocked

@@ -102,9 +102,8 @@ func (s *story) losePowerAlone() {
 	s.upAlone()
 }
 
-// printNodeConfig is the step of a change of the seal that only a rack has.
 func (s *story) printNodeConfig() {
-	s.alice.pastes(s.seals.Step("--print-node-config"))
+	s.alice.runs("imagebuild rack plan prod prod-2 --print-node-config > prod-2.final.hcl")
 	if file := s.alice.reads("prod-2.final.hcl"); !strings.Contains(file, "https://"+s.address(1)+":8200") {
 		s.t.Fatalf("this is not the file of prod-2:\n%s", file)
 	}

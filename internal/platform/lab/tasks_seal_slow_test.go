@@ -29,10 +29,8 @@ func (k *task) changeSeal() {
 	k.types("imagebuild snapshot take prod --yes")
 	k.addToNodes(seal)
 	k.addCredentials(`"strongroom.seal.token=keys/seal-token.age", "strongroom.seal.ca=keys/seal-ca.pem",`)
-	for name, address := range addressOf {
-		newest := k.types(fmt.Sprintf(`cat "$(ls -t $(grep -rlE 'api_addr += "https://%s' prod/out/nodes) | head -n 1)"`, address))
-		k.write(name+".transitional.hcl", newest+seal)
-	}
+	k.alice.follows("new-seal", "up does not change the seal")
+	k.types("for name in prod-1 prod-3; do cp prod/out/new-seal/$name.hcl $name.transitional.hcl; done")
 
 	active := k.activeNode()
 	for _, name := range slices.Sorted(maps.Keys(addressOf)) {
