@@ -8,6 +8,7 @@
 //   - proctest runs a program beside a test.
 //   - servertest starts Vault and OpenBao.
 //   - nstest enters Linux namespaces.
+//   - clocktest lets years pass for copies of Go programs.
 //   - tooltest provides the pinned programs of other projects.
 //
 // The other packages provide larger surroundings (world, stockdebian, vmcluster, operatortest), run particular programs
