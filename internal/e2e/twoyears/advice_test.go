@@ -72,7 +72,7 @@ var (
 	forHolders = regexp.MustCompile(`^imagebuild (unseal|rekey approve|shares fetch)`)
 	onlyShows  = regexp.MustCompile(`^imagebuild (node (logs|status)|status|rekey status)|--dry-run`)
 	// remedy matches the commands within a sentence that destroy no cluster, and have no placeholder.
-	remedy = regexp.MustCompile(`imagebuild (up|unseal|rekey start|rekey cancel) prod( --(replace-machine [\w,-]+|replace-key [\w-]+|allow-outdated|overrule))*( --)?`)
+	remedy = regexp.MustCompile(`imagebuild (up|unseal|rekey start|rekey cancel|certificate sign) prod( --(replace-machine [\w,-]+|replace-key [\w-]+|allow-outdated|overrule|accept-expired))*( --)?`)
 )
 
 // followList ends with the first change by the admin, which may outdate the rest.
@@ -97,6 +97,8 @@ func (s *story) follow(task clusterdir.Task, referrals int) {
 	case strings.Contains(task.Text, "add machines first") && len(s.machines) == 1:
 		s.machinesCome()
 		commands = []string{up}
+	case s.replaceCredentials(fmt.Sprint(task)):
+		commands = where(commands, func(line string) bool { return !strings.HasPrefix(line, "age ") })
 	case len(commands) == 0 && s.repairIfNamed(task.Text):
 	case len(commands) == 0:
 		commands = firstRemedy(task.Text)

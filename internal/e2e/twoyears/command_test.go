@@ -11,7 +11,11 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-const up = "imagebuild up prod"
+const (
+	up          = "imagebuild up prod"
+	takeBackup  = "imagebuild snapshot take prod"
+	fetchBackup = "imagebuild snapshot fetch prod --from-store --newest"
+)
 
 // The exit codes that the team knows.
 const (

@@ -100,7 +100,7 @@ func (s *story) holderLosesKeyUnnoticed() bool {
 		return false
 	}
 	s.happens("%s loses the key, and does not notice it.", p.owner)
-	p.lostKey = time.Now()
+	p.lostKey = s.now()
 	return true
 }
 

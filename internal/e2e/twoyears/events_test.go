@@ -106,7 +106,7 @@ func (s *story) runUp(c *computer, command string) result {
 	return s.runUntil(c, command, func(line string) bool {
 		hasBegun = hasBegun || strings.HasPrefix(line, "[1/")
 		// The lines within a step may come in any order, and the short stories must repeat exactly.
-		counts := strings.HasPrefix(line, "[") || s.seed > shortSeeds
+		counts := strings.HasPrefix(line, "[") || !isShort(s.seed)
 		if hasBegun && counts {
 			s.pending.line--
 		}

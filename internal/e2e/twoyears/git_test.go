@@ -1,6 +1,7 @@
 package twoyears
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -72,14 +73,26 @@ func (s *story) commit(c *computer) {
 
 // pull fails if a holder's commands have changed the clone.
 func (s *story) pull(c *computer) {
-	if !s.isAtOrigin(c) {
-		s.git(c, "pull", "--no-rebase", "--no-edit", "--strategy-option=theirs")
+	if s.branch != "" || !s.isAtOrigin(c) {
+		s.git(c, "pull", "--no-rebase", "--no-edit", "--strategy-option=theirs", "origin", cmp.Or(s.branch, "main"))
 	}
 }
 
 func (s *story) publish(c *computer) {
 	s.commit(c)
-	if !s.isAtOrigin(c) {
+	if s.branch != "" || !s.isAtOrigin(c) {
 		s.git(c, "push")
 	}
+}
+
+// leaveBranch merges it, unless the admin has done so.
+func (s *story) leaveBranch() {
+	if s.branch == "" {
+		return
+	}
+	c := s.onDuty.computer
+	s.git(c, "switch", "main")
+	s.git(c, "merge", s.branch)
+	s.branch = ""
+	s.publish(c)
 }

@@ -18,8 +18,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/clocktest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -39,25 +41,38 @@ const (
 )
 
 func TestTwoYearsInTheLab(t *testing.T) {
-	nstest.NeedRoot(t)
-	dir := cmp.Or(os.Getenv(dirVariable), t.TempDir())
-	programs := installPrograms(t, dir)
-	template := filepath.Join(dir, "template")
-	if _, err := os.Stat(template); err != nil {
-		newLabStory(t, programs, filepath.Join(dir, "bake"), 0).makeTemplate(template)
-	}
-	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "1-20"), atOnceVariable, func(t *testing.T, seed uint64) {
-		own := filepath.Join(dir, fmt.Sprint("seed-", seed))
-		if _, err := os.Stat(own + ".passed"); err == nil {
-			t.Log("The seed has passed in an earlier run.")
-			return
-		}
-		s := newLabStory(t, programs, own, seed)
-		s.play(template)
-		if !t.Failed() {
-			must.NoError(t, os.WriteFile(own+".passed", []byte(strings.Join(s.outline, "\n")+"\n"), 0o644))
-		}
+	w := newWorkshop(t)
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "41-50"), atOnceVariable, func(t *testing.T, seed uint64) {
+		w.tell(t, fmt.Sprint("seed-", seed), seed, (*story).play)
 	})
+}
+
+// workshop is the folder with the programs, the image and the stories.
+type workshop string
+
+func (w workshop) path(name string) string { return filepath.Join(string(w), name) }
+
+func newWorkshop(t *testing.T) workshop {
+	nstest.NeedRoot(t)
+	w := workshop(cmp.Or(os.Getenv(dirVariable), t.TempDir()))
+	w.installPrograms(t)
+	if _, err := os.Stat(w.path("template")); err != nil {
+		w.newStory(t, "bake", 0).makeTemplate(w.path("template"))
+	}
+	return w
+}
+
+func (w workshop) tell(t *testing.T, name string, seed uint64, play func(s *story, template string)) {
+	passed := w.path(name + ".passed")
+	if _, err := os.Stat(passed); err == nil {
+		t.Log("The story has passed in an earlier run.")
+		return
+	}
+	s := w.newStory(t, name, seed)
+	play(s, w.path("template"))
+	if !t.Failed() {
+		must.NoError(t, os.WriteFile(passed, []byte(strings.Join(s.outline, "\n")+"\n"), 0o644))
+	}
 }
 
 // sharedBakeScript is Packer, except that it copies the template's image instead of baking it again on each fresh clone.
@@ -77,18 +92,21 @@ exec %s "$@"
 `
 
 // installPrograms keeps those of an earlier run, because its image contains their hostcheck.
-func installPrograms(t *testing.T, dir string) string {
-	bin := filepath.Join(dir, "bin")
-	must.NoError(t, os.MkdirAll(bin, 0o755))
-	script := fmt.Appendf(nil, sharedBakeScript, hints.Quote(findProgram(t, "packer")))
-	must.NoError(t, atomicfile.WriteFile(filepath.Join(bin, "packer"), script, 0o755))
+func (w workshop) installPrograms(t *testing.T) {
+	must.NoError(t, os.MkdirAll(w.path("bin"), 0o755))
+	hosts := fmt.Appendf(must.Get(os.ReadFile("/etc/hosts")), "\n127.0.0.1 %s\n", network.HostName)
+	must.NoError(t, os.WriteFile(w.path("hosts"), hosts, 0o644))
+	// Bakes stay in the present, as Debian's archive does. Only they may use the cache that other tests share.
+	packer := clocktest.New(t).CommandLine("env", "STRONGROOM_CACHE="+must.Get(image.UserCache()), findProgram(t, "packer"))
+	for i, word := range packer {
+		packer[i] = hints.Quote(word)
+	}
+	must.NoError(t, atomicfile.WriteFile(w.path("bin/packer"), fmt.Appendf(nil, sharedBakeScript, strings.Join(packer, " ")), 0o755))
 	for _, name := range []string{"imagebuild", "hostcheck", "vault"} {
-		target := filepath.Join(bin, name)
-		if _, err := os.Stat(target); err != nil {
-			must.NoError(t, exec.Command("cp", findProgram(t, name), target).Run())
+		if _, err := os.Stat(w.path("bin/" + name)); err != nil {
+			clocktest.Copy(t, findProgram(t, name), w.path("bin/"+name))
 		}
 	}
-	return bin
 }
 
 func findProgram(t *testing.T, name string) string {
@@ -108,13 +126,15 @@ func findProgram(t *testing.T, name string) string {
 // containerLab is a [site] with the real programs, image and servers.
 type containerLab struct {
 	t        *testing.T
-	programs string
+	workshop workshop
 	machines hypervisor.Lab
+	clock    *clocktest.Clock
 }
 
-// newLabStory leaves the files of a story that fails.
-func newLabStory(t *testing.T, programs, dir string, seed uint64) *story {
-	l := containerLab{t, programs, hypervisor.Lab(filepath.Join(dir, "lab.state"))}
+// newStory leaves the files of a story that fails.
+func (w workshop) newStory(t *testing.T, name string, seed uint64) *story {
+	dir := w.path(name)
+	l := containerLab{t, w, hypervisor.Lab(filepath.Join(dir, "lab.state")), clocktest.New(t)}
 	must.NoError(t, l.machines.Stop(t.Context())) // An earlier run may have been killed.
 	must.NoError(t, os.RemoveAll(dir))
 	t.Cleanup(func() {
@@ -123,13 +143,21 @@ func newLabStory(t *testing.T, programs, dir string, seed uint64) *story {
 			must.NoError(t, os.RemoveAll(dir))
 		}
 	})
-	return newStory(t, l, dir, seed)
+	return newStory(t, l, newBucket(t, seed), dir, seed)
+}
+
+func (l containerLab) another(dir string) site {
+	l.machines = hypervisor.Lab(filepath.Join(dir, "lab.state"))
+	l.t.Cleanup(func() { must.NoError(l.t, l.machines.Stop(context.Background())) })
+	return l
 }
 
 func (l containerLab) command(ctx context.Context, c *computer, program string, arguments ...string) *exec.Cmd {
-	command := exec.CommandContext(ctx, program, arguments...)
+	withHosts := []string{"sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, l.workshop.path("hosts"), program}
+	line := l.clock.CommandLine(nstest.CommandLine(nstest.Mount, append(withHosts, arguments...)...)...)
+	command := exec.CommandContext(ctx, line[0], line[1:]...)
 	command.Dir = c.home
-	command.Env = []string{"HOME=" + c.home, "PATH=" + l.programs + ":/usr/bin:/bin", "STRONGROOM_CACHE=" + must.Get(image.UserCache())}
+	command.Env = []string{"HOME=" + c.home, "PATH=" + l.workshop.path("bin") + ":/usr/bin:/bin", "STRONGROOM_CACHE=" + l.workshop.path("cache")}
 	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
 	command.WaitDelay = 3 * time.Minute
 	return command
@@ -139,7 +167,7 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 	switch arguments[0] {
 	case "up":
 		arguments = append(arguments, "--yes", "--timeout", "5m")
-	case "unseal", "rekey", "shares":
+	case "unseal", "rekey", "shares", "certificate":
 		arguments = append(arguments, "--yes")
 	case "snapshot":
 		if arguments[1] == "take" {
@@ -149,10 +177,13 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 		if arguments[1] == "restart" { // It waits for the holders, whom the story asks only afterwards.
 			arguments = append(arguments, "--yes", "--timeout", "30s")
 		}
+		if arguments[1] == "reload" {
+			arguments = append(arguments, "--yes", "--allow-unencrypted")
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()
-	command := l.command(ctx, c, filepath.Join(l.programs, "imagebuild"), arguments...)
+	command := l.command(ctx, c, l.workshop.path("bin/imagebuild"), arguments...)
 	command.Stdout = stdout
 	command.Stderr = stderr
 	must.NoError(l.t, command.Start())
@@ -161,7 +192,7 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 }
 
 func (l containerLab) prepare(c *computer, flags []string) {
-	arguments := append([]string{"init", "prod", "--server", servertest.Product().ID, "--server-binary", l.programs + "/vault"}, flags...)
+	arguments := append([]string{"init", "prod", "--server", servertest.Product().ID, "--server-binary", l.workshop.path("bin/vault")}, flags...)
 	if l.imagebuild(l.t.Context(), c, arguments, io.Discard, l.t.Output()) != 0 {
 		l.t.Fatal("init has failed")
 	}
@@ -173,9 +204,6 @@ func (l containerLab) cutPower(m vm.Machine) {
 func (l containerLab) destroy(m vm.Machine) {
 	must.NoError(l.t, l.machines.Destroy(l.t.Context(), m.Label))
 }
-
-// pass cannot move the clock, which containers share with their host.
-func (containerLab) pass(int) {}
 
 func (l containerLab) loggedIn(c *computer, script string) (string, error) {
 	var stderr strings.Builder
@@ -189,7 +217,8 @@ func (l containerLab) loggedIn(c *computer, script string) (string, error) {
 }
 
 func (l containerLab) writeSecret(c *computer, s secret) error {
-	_, err := l.loggedIn(c, fmt.Sprintf("put() { vault write secret/%s value=%s; }; put || { vault secrets enable -path=secret kv; put; }", s.name, s.value))
+	c.write("value.txt", s.value)
+	_, err := l.loggedIn(c, fmt.Sprintf("put() { vault write secret/%s value=@value.txt; }; put || { vault secrets enable -path=secret kv; put; }", s.name))
 	return err
 }
 

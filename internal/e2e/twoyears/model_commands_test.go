@@ -31,12 +31,12 @@ type process struct {
 	identity       *holder.Identity
 	stdout, stderr io.Writer
 
-	options         clusterdir.Options
-	dryRun          bool
-	nodes           []string
-	from, clusterCA string
-	destroyed       string
-	argument        string // the directory, or the name of a context
+	options            clusterdir.Options
+	dryRun             bool
+	nodes, credentials []string
+	from, clusterCA    string
+	destroyed          string
+	argument           string // the directory, or the name of a context
 }
 
 // exit is an error that is only an exit status.
@@ -52,6 +52,10 @@ var commands = map[string]func(*process, context.Context) error{
 	"rekey start":      (*process).startRekey,
 	"rekey approve":    (*process).approveRekey,
 	"shares move":      (*process).moveShares,
+	"shares fetch":     (*process).fetchShares,
+	"snapshot take":    (*process).takeBackup,
+	"snapshot fetch":   (*process).fetchBackup,
+	"node reload":      (*process).sendCredentials,
 	"node context set": (*process).acceptCA,
 }
 
@@ -99,7 +103,10 @@ func (p *process) parse(arguments []string) string {
 	flags.StringVar(&p.destroyed, "destroyed", "", "")
 	flags.StringVar(&p.clusterCA, "cluster-ca", "", "")
 	flags.String("format", "", "")
-	flags.Bool("embed", false, "")
+	flags.StringArrayVar(&p.credentials, "credential", nil, "")
+	for _, ignored := range []string{"embed", "all", "allow-unencrypted", "from-store", "newest"} {
+		flags.Bool(ignored, false, "")
+	}
 	must.NoError(p.model.t, flags.Parse(arguments))
 	last := flags.NArg() - 1
 	p.argument = flags.Arg(last)

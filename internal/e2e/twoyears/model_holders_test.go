@@ -68,6 +68,17 @@ func (p *process) unseal(ctx context.Context) error {
 	})
 }
 
+func (p *process) fetchShares(ctx context.Context) error {
+	return p.asHolder(ctx, func(h holderRun) error {
+		kept, err := holder.Outstanding(ctx, h.members)
+		if expected, _ := h.Expect(kept); len(expected) == 0 {
+			return err
+		}
+		_, err = h.Fetch(ctx, kept)
+		return err
+	})
+}
+
 func (p *process) inRekey(ctx context.Context, act func(holderRun, *holder.Connection) error) error {
 	return p.asHolder(ctx, func(h holderRun) error {
 		ceremony, err := h.Connect(ctx, keyshares.Rekey)

@@ -136,6 +136,9 @@ func (n *machine) bootstrap(b *node.Bootstrap) {
 	n.data.elect()
 	e := keyshares.Envelope{Cluster: n.config.Cluster.Name, Node: n.NodeID, Kind: keyshares.UnsealKey, Threshold: b.Threshold,
 		Shares: len(made), Made: time.Now().UTC(), Storage: n.requiredKeys().Digest}
+	if n.sealType() != "shamir" {
+		e.Kind = keyshares.RecoveryKey
+	}
 	for _, share := range b.Shares {
 		e.Holders = append(e.Holders, keyshares.Holder{Name: share.Name, Key: share.Age})
 	}

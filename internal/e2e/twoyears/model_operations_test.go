@@ -134,7 +134,7 @@ func (n *machine) outdateShares() {
 
 func (n *machine) survey(messages.SurveyParameters) (messages.Survey, error) {
 	name := n.config.Cluster.Name
-	return messages.Survey{Node: n.here(), Cluster: name, Condition: n.condition(), Seal: "shamir", APIAddr: n.config.APIAddr,
+	return messages.Survey{Node: n.here(), Cluster: name, Condition: n.condition(), Seal: n.sealType(), APIAddr: n.config.APIAddr,
 		ConfigDigest: node.Digest(n.files[seed.Config]), AwaitsVerdicts: true, Credentials: &credential.State{Cluster: name}}, nil
 }
 
@@ -184,6 +184,9 @@ func (n *machine) installCertificate(p messages.InstallParameters) (messages.Out
 func (n *machine) memory() backupapi.Memory { return backupapi.Memory{Root: n.root} }
 
 func (n *machine) sinks() []snapshot.Sink {
+	if block := n.config.Snapshot.Sinks[0]; block.Type != "file" {
+		return []snapshot.Sink{must.Get(snapshot.OpenSink(block, reference.Reader{Given: maps.Clone(n.files)}, nil))}
+	}
 	return []snapshot.Sink{snapshot.File{Directory: filepath.Join(n.root, "snapshots")}}
 }
 
@@ -206,7 +209,7 @@ func (n *machine) State(context.Context) (cluster.SourceState, error) {
 		return cluster.SourceState{}, errors.New("the node is not active, or cannot log in")
 	}
 	return cluster.SourceState{Unsealed: true, Active: true, Since: n.bootID, Version: serverVersion, ClusterID: n.clusterID(),
-		ClusterName: n.config.Cluster.Name, Seal: "shamir"}, nil
+		ClusterName: n.config.Cluster.Name, Seal: n.sealType()}, nil
 }
 
 // Open implements [snapshot.Source].

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -56,18 +58,35 @@ type sealConfig struct {
 	Threshold int    `json:"secret_threshold"`
 }
 
-func (c sealConfig) split(rootKey []byte) (seal storage, made [][]byte) {
+// split lets recovery keys decrypt the root key too, although a real server only compares them.
+func (c sealConfig) split(rootKey []byte, sealType string) (seal storage, made [][]byte) {
 	c.Type = "shamir"
 	wrapped, made := wrapRootKey(rootKey, c.Threshold, c.Shares)
-	return storage{sealEntry: toJSON(c), rootKeyEntry: wrapped}, made
+	if sealType == "shamir" {
+		return storage{sealEntry: toJSON(c), rootKeyEntry: wrapped}, made
+	}
+	return storage{sealEntry: toJSON(sealConfig{Type: sealType}), rootKeyEntry: sealRootKey(rootKey, transit),
+		recoveryEntry: toJSON(c), recoveryKeyEntry: wrapped}, made
 }
 
-func (s storage) threshold() int { return fromJSON[sealConfig](s[sealEntry]).Threshold }
+// ofShares returns the recovery keys' entry if there is one, and otherwise that of the unseal keys.
+func (s storage) ofShares(recovery, unseal string) []byte {
+	if s[recovery] != nil {
+		return s[recovery]
+	}
+	return s[unseal]
+}
+
+func (s storage) threshold() int {
+	return fromJSON[sealConfig](s.ofShares(recoveryEntry, sealEntry)).Threshold
+}
+
+func (n *machine) sealType() string { return n.config.Seal.Type }
 
 func (n *machine) initialise(threshold, count int) (made [][]byte) {
 	n.data = &raft{members: []*machine{n}, rootKey: randomKey(), entries: storage{idEntry: []byte(uuid())}}
 	n.data.entries[issuersPath] = toJSON(object{"default": ""})
-	n.seal, made = sealConfig{Shares: count, Threshold: threshold}.split(n.data.rootKey)
+	n.seal, made = sealConfig{Shares: count, Threshold: threshold}.split(n.data.rootKey, n.sealType())
 	n.data.seal = n.seal
 	return made
 }
@@ -79,7 +98,8 @@ func uuid() string {
 
 func (n *machine) restore(uploaded storage) {
 	n.stopServer()
-	n.seal = storage{sealEntry: uploaded[sealEntry], rootKeyEntry: uploaded[rootKeyEntry]}
+	n.seal = maps.Clone(uploaded)
+	maps.DeleteFunc(n.seal, func(name string, _ []byte) bool { return !raftdata.DescribesKeys(name) })
 	n.data = &raft{members: []*machine{n}, seal: n.seal, restored: uploaded}
 }
 
@@ -98,7 +118,7 @@ func collect(given *[]string, share string, seal storage) (rootKey []byte, _ err
 		return nil, nil
 	}
 	defer func() { *given = nil }()
-	return unwrapRootKey(seal[rootKeyEntry], *given)
+	return unwrapRootKey(seal.ofShares(recoveryKeyEntry, rootKeyEntry), *given)
 }
 
 func (n *machine) unseal(share string) error {
@@ -109,6 +129,16 @@ func (n *machine) unseal(share string) error {
 	if rootKey == nil {
 		return err
 	}
+	return n.open(rootKey)
+}
+
+func (n *machine) unsealItself() {
+	if n.condition() == cluster.AwaitsKeys && n.sealType() != "shamir" {
+		_ = n.open(must.Get(openRootKey(n.sealInUse()[rootKeyEntry], decryptInTransit))) // It tries again after the next change.
+	}
+}
+
+func (n *machine) open(rootKey []byte) error {
 	if n.data.entries == nil {
 		n.data.rootKey = rootKey
 		n.data.entries = n.data.restored.decrypt(rootKey)
@@ -144,7 +174,7 @@ func (r *raft) serveRekey(q request) (object, error) {
 		if rootKey == nil {
 			return object{"progress": len(k.given)}, err
 		}
-		return object{"complete": true, "keys_base64": k.makeShares(rootKey)}, nil
+		return object{"complete": true, "keys_base64": k.makeShares(rootKey, r.leader.sealType())}, nil
 	case "GET verify":
 		if k.next == nil {
 			return object{}, nil
@@ -161,8 +191,8 @@ func (r *raft) serveRekey(q request) (object, error) {
 	return object{"started": k.Nonce != "", "nonce": k.Nonce, "progress": len(k.given), "required": r.seal.threshold()}, nil
 }
 
-func (k *rekey) makeShares(rootKey []byte) (encrypted [][]byte) {
-	next, made := k.split(rootKey)
+func (k *rekey) makeShares(rootKey []byte, sealType string) (encrypted [][]byte) {
+	next, made := k.split(rootKey, sealType)
 	k.next = next
 	public, _ := pgpKey()
 	recipient := must.Get(openpgp.ReadKeyRing(bytes.NewReader(public)))

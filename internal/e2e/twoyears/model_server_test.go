@@ -87,7 +87,7 @@ func (n *machine) answer(q request) (object, error) {
 		return object{"keys_base64": made, "root_token": n.data.newToken(token{})}, nil
 	case !n.condition().Serves():
 		return nil, refusal(http.StatusServiceUnavailable)
-	case strings.HasPrefix(q.path, "sys/rekey/"):
+	case strings.HasPrefix(q.path, "sys/rekey"):
 		return n.data.serveRekey(q)
 	case q.path == "auth/cert/login":
 		return n.data.logIn(q)
@@ -115,7 +115,7 @@ func (n *machine) clusterID() string {
 
 func (n *machine) describeServer() object {
 	isActive := n.condition() == cluster.Active
-	state := object{"type": "shamir", "version": serverVersion, "initialized": n.data != nil, "sealed": !n.unsealed,
+	state := object{"type": n.sealType(), "recovery_seal": n.sealType() != "shamir", "version": serverVersion, "initialized": n.data != nil, "sealed": !n.unsealed,
 		"t": n.sealInUse().threshold(), "progress": len(n.given), "nonce": digest.Bytes(toJSON(n.given[:min(1, len(n.given))])),
 		"cluster_name": n.config.Cluster.Name, "cluster_id": n.clusterID(),
 		"standby": !isActive, "is_self": isActive, "ha_enabled": true, "ha_connection_healthy": true}

@@ -32,6 +32,10 @@ type model struct {
 	machines []*machine
 }
 
+func newModel(t *testing.T, dir, programs string) *model {
+	return &model{t: t, dir: dir, programs: programs, locators: map[string]clusterdir.Provider{}}
+}
+
 // lock returns the function that ends a change, after which the nodes do all that needs no person.
 func (m *model) lock() (unlock func()) {
 	m.mu.Lock()
@@ -39,6 +43,7 @@ func (m *model) lock() (unlock func()) {
 		defer m.mu.Unlock()
 		for _, n := range m.machines {
 			n.advance()
+			n.unsealItself()
 		}
 	}
 }
@@ -88,6 +93,8 @@ func (m *model) pass(days int) {
 		_, _ = n.backUp(m.t.Context(), nil) // Only the active node can.
 	}
 }
+
+func (*model) now() time.Time { return time.Now() }
 
 // The following methods implement [vm.Hypervisor].
 
@@ -157,6 +164,10 @@ func (modelProvider) Rehearse(_ context.Context, o rehearse.Options) (snapshot.R
 	if err != nil {
 		return snapshot.Rehearsal{}, err
 	}
-	return snapshot.Rehearsal{Schema: snapshot.RehearsalSchema, Archive: filepath.Base(o.Archive), SHA256: checked.Manifest.Encrypted.SHA256,
-		At: time.Now().UTC().Truncate(time.Second), Passive: true, Sealed: "it got too few shares"}, nil
+	result := snapshot.Rehearsal{Schema: snapshot.RehearsalSchema, Archive: filepath.Base(o.Archive), SHA256: checked.Manifest.Encrypted.SHA256,
+		At: time.Now().UTC().Truncate(time.Second), Passive: true}
+	if checked.Content.Seal == "shamir" {
+		result.Sealed = "it got too few shares"
+	}
+	return result, nil
 }

@@ -19,10 +19,12 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// The oracle uses git, age and the server's storage format, and none of the code with which status decides.
+// The oracle uses git, age and the server's storage format, and none of the code with which status decides. Only the
+// choice of a backup in the bucket is left to the command that a restore begins with.
 
 const (
-	keptImages = copies + "/*.image.*"
+	dateInNames = "20060102T150405Z"
+	keptImages  = copies + "/*.image.*"
 	// maxBackupAge is the interval of the backups, and the two days for which they may stay on the nodes.
 	maxBackupAge = 6*time.Hour + 2*day + time.Minute
 )
@@ -36,23 +38,37 @@ func (s *story) requireRecoverable(witness *computer) {
 }
 
 func (s *story) checkRecoverable(witness *computer) error {
-	fresh := s.newComputer("oracle", witness.key)
+	fresh := s.newComputer(witness.owner, witness.key)
 	defer fresh.remove(".")
-	name, taken, err := lastBackup(witness)
+	if err := s.getBackups(fresh); err != nil {
+		return err
+	}
+	name, taken, err := lastBackup(fresh)
 	if err != nil {
 		return err
 	}
-	archive := witness.read(name)
-	problems := []error{s.checkSecrets(fresh, archive, taken), checkImage(fresh, witness), s.checkLockedOut(archive)}
-	if time.Since(taken) > maxBackupAge {
+	archive := fresh.read(name)
+	problems := []error{s.checkSecrets(fresh, archive, taken), s.checkImage(fresh), s.checkLockedOut(archive)}
+	if s.now().Sub(taken) > maxBackupAge {
 		problems = append(problems, fmt.Errorf("the last backup is from %s", taken))
 	}
 	for _, p := range s.holders() {
-		if !p.hasKey() && time.Since(p.lostKey) > noticeTime {
+		if !p.hasKey() && s.now().Sub(p.lostKey) > noticeTime {
 			problems = append(problems, fmt.Errorf("%s has had no key since %s", p.owner, p.lostKey))
 		}
 	}
 	return errors.Join(problems...)
+}
+
+// getBackups takes the step with which a restore begins on a new computer.
+func (s *story) getBackups(fresh *computer) error {
+	if s.bucket == nil {
+		return nil // The clone links to the shared folder.
+	}
+	if r := s.run(fresh, fetchBackup); r.status != 0 {
+		return errors.New("a fresh clone gets no backup: " + r.failure())
+	}
+	return nil
 }
 
 func lastBackup(c *computer) (archive string, taken time.Time, err error) {
@@ -61,12 +77,12 @@ func lastBackup(c *computer) (archive string, taken time.Time, err error) {
 		return "", taken, errors.New("there is no backup away from the nodes")
 	}
 	archive = slices.Max(all)
-	taken, err = time.Parse("20060102T150405Z", strings.Split(archive, ".")[1])
+	taken, err = time.Parse(dateInNames, strings.Split(archive, ".")[1])
 	return archive, taken, err
 }
 
 func (s *story) secretsBefore(backup time.Time) []secret {
-	return where(s.secrets, func(each secret) bool { return each.written.Before(backup) })
+	return where(s.secrets, func(each secret) bool { return each.written.Before(backup) || !each.written.After(s.backedUp) })
 }
 
 func (s *story) checkSecrets(fresh *computer, archive string, taken time.Time) error {
@@ -127,8 +143,15 @@ func decrypt(encrypted io.Reader, keys string) ([]byte, error) {
 	return io.ReadAll(plain)
 }
 
-// unsealBackup tries the shares of each rekey that the holders' present keys decrypt.
+// unsealBackup asks the key service, or tries the shares of each rekey that the holders' present keys decrypt.
 func (s *story) unsealBackup(fresh *computer, encrypted storage) (storage, error) {
+	if s.keyService != nil {
+		rootKey, err := openRootKey(encrypted[rootKeyEntry], s.keyService.decrypt)
+		if err != nil {
+			return nil, err
+		}
+		return encrypted.decrypt(rootKey), nil
+	}
 	byRekey := map[string][]string{}
 	for _, file := range fresh.glob("prod/keys/shares/*.json") {
 		var envelope struct{ Ceremony, Ciphertext string }
@@ -149,13 +172,17 @@ func (s *story) unsealBackup(fresh *computer, encrypted storage) (storage, error
 }
 
 // checkImage requires what starts a new machine. [story.loseEverything] shows that it works.
-func checkImage(fresh, witness *computer) error {
+func (s *story) checkImage(fresh *computer) error {
 	var problems []error
 	for _, name := range []string{"ca-key.pem.age", "operator-ca.key.age", "seed.key.age"} {
-		_, err := openKey(fresh, witness, name)
+		_, err := openKey(fresh, fresh, name)
 		problems = append(problems, err)
 	}
-	if len(witness.glob(keptImages)) == 0 {
+	kept := fresh.glob(keptImages)
+	if s.bucket != nil {
+		kept = where(s.bucket.images(), s.bucket.isIntact)
+	}
+	if len(kept) == 0 {
 		problems = append(problems, errors.New("no image lies beside the backups"))
 	}
 	return errors.Join(problems...)
@@ -178,15 +205,11 @@ func (s *story) checkLockedOut(archive string) error {
 func (s *story) loseEverything() {
 	s.details.Reset()
 	s.happens("All machines and all laptops are destroyed.")
-	witness := s.onDuty.computer
-	_, taken, err := lastBackup(witness)
-	must.NoError(s.t, err)
 	s.destroyAll()
-	for _, p := range s.people {
-		p.computer = s.newComputer(p.owner, p.key)
-	}
-	s.forgetful = false
-	s.takeOver(pick(s, s.admins()))
+	s.replaceLaptops()
+	must.NoError(s.t, s.getBackups(s.onDuty.computer))
+	_, taken, err := lastBackup(s.onDuty.computer)
+	must.NoError(s.t, err)
 
 	s.drawInterruption()
 	s.administer(up+" --restore "+copies, maxReferrals)
@@ -195,9 +218,21 @@ func (s *story) loseEverything() {
 	}
 	s.secrets = s.secretsBefore(taken)
 	s.settle()
+	s.requireSecrets()
+}
+
+func (s *story) replaceLaptops() {
+	for _, p := range s.people {
+		p.computer = s.newComputer(p.owner, p.key)
+	}
+	s.forgetful = false
+	s.takeOver(pick(s, s.admins()))
+}
+
+func (s *story) requireSecrets() {
 	for _, each := range s.secrets {
 		if got, err := s.readSecret(s.onDuty.computer, each.name); got != each.value {
-			s.t.Errorf("the restored cluster has %q for %s, want %s: %v", got, each.name, each.value, err)
+			s.t.Errorf("the cluster has %q for %s, want %s: %v", got, each.name, each.value, err)
 		}
 	}
 }

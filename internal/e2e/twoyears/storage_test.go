@@ -23,9 +23,11 @@ import (
 // This file has the server's formats. The oracle reads the snapshots of real servers with it, and the model writes them.
 
 const (
-	sealEntry    = "core/seal-config"
-	rootKeyEntry = "core/hsm/barrier-unseal-keys"
-	keyringEntry = "core/keyring"
+	sealEntry        = "core/seal-config"
+	rootKeyEntry     = "core/hsm/barrier-unseal-keys"
+	recoveryEntry    = "core/recovery-config"
+	recoveryKeyEntry = "core/recovery-key"
+	keyringEntry     = "core/keyring"
 	// barrierHeader is the first term of the keyring, and the version of the format.
 	barrierHeader = "\x00\x00\x00\x01\x02"
 )
@@ -83,7 +85,7 @@ func wrapRootKey(rootKey []byte, threshold, count int) (wrapped []byte, made [][
 		made = append(made, shareAt(byte(x+1), made[:threshold]))
 	}
 	key := keyshares.Combine(made)[:32]
-	return appendField(nil, 1, gcm(key).Seal(nil, nil, toJSON([][]byte{rootKey}), nil)), made
+	return sealRootKey(rootKey, gcm(key)), made
 }
 
 // shareAt moves the origin to x, because Combine evaluates the polynomial there.
@@ -106,10 +108,18 @@ func unwrapRootKey(wrapped []byte, given []string) ([]byte, error) {
 	if key == nil {
 		return nil, errWrongShares
 	}
+	return openRootKey(wrapped, func(encrypted []byte) ([]byte, error) { return gcm(key[:32]).Open(nil, nil, encrypted, nil) })
+}
+
+func sealRootKey(rootKey []byte, with cipher.AEAD) []byte {
+	return appendField(nil, 1, with.Seal(nil, nil, toJSON([][]byte{rootKey}), nil))
+}
+
+func openRootKey(wrapped []byte, decrypt func([]byte) ([]byte, error)) ([]byte, error) {
 	encrypted, _ := cutField(wrapped)
-	plain, err := gcm(key[:32]).Open(nil, nil, encrypted, nil)
+	plain, err := decrypt(encrypted)
 	if err != nil {
-		return nil, errWrongShares
+		return nil, err
 	}
 	var keys [][]byte
 	must.Do(json.Unmarshal(plain, &keys))

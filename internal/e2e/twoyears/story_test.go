@@ -21,11 +21,13 @@ const (
 	twoYears      = 730 // days
 	// longestAbsence is the number of days for which nobody may run a command.
 	longestAbsence = 365
-	// The seeds up to shortSeeds have a short story. Both lengths are in chapters, each of which has up to three events.
-	shortSeeds = 20
+	// Both lengths are in chapters, each of which has up to three events, and perhaps an accident.
 	shortStory = 3
 	longStory  = 8
 )
+
+// isShort holds for the seeds 1 to 20, 41 to 60, and so on.
+func isShort(seed uint64) bool { return seed == 0 || (seed-1)%plainSeeds < plainSeeds/2 }
 
 // site is where the machines and imagebuild run.
 type site interface {
@@ -34,10 +36,17 @@ type site interface {
 	// prepare writes the directory prod with one machine.
 	prepare(c *computer, flags []string)
 
+	// another returns a site with no machines, and the same clock and services.
+	another(dir string) site
+	// host is the name under which nodes and laptops reach the test's loopback interface.
+	host() string
+	startKeyService() *keyService
+
 	cutPower(vm.Machine)
 	destroy(vm.Machine)
-	// pass lets days pass, as far as the site can.
+	// pass lets days pass, in which the nodes that run renew their certificates and take backups.
 	pass(days int)
+	now() time.Time
 
 	// writeSecret and readSecret log in as the admin who owns the computer.
 	writeSecret(c *computer, s secret) error
@@ -72,14 +81,27 @@ type story struct {
 	dead      string // the name of a machine that is known to be beyond repair
 	damaged   damage
 	secrets   []secret
+	backedUp  time.Time // the secrets before it have been in a backup that the team has asked for
+	branch    string    // on which the admin works; empty: main
 
+	bucket     *bucket     // may be nil
+	keyService *keyService // may be nil
+	// issued has the new credentials that the directory lacks, by the names of their files.
+	issued map[string]string
+
+	*record
+}
+
+// record is what a failure prints.
+type record struct {
 	days    int
 	outline []string
 	details strings.Builder // all output since the last event
 }
 
-func newStory(t *testing.T, at site, dir string, seed uint64) *story {
-	s := &story{site: at, t: t, dir: dir, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), threshold: 2, machines: []int{1}, delivered: 1}
+func newStory(t *testing.T, at site, b *bucket, dir string, seed uint64) *story {
+	s := &story{site: at, t: t, dir: dir, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), threshold: 2, machines: []int{1}, delivered: 1,
+		bucket: b, issued: map[string]string{}, record: &record{}}
 	must.NoError(t, os.MkdirAll(s.labState(), 0o700))
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -91,7 +113,7 @@ func newStory(t *testing.T, at site, dir string, seed uint64) *story {
 
 func (s *story) play(template string) {
 	chapters := longStory
-	if s.seed <= shortSeeds {
+	if isShort(s.seed) {
 		chapters = shortStory
 	}
 	s.begin(template)
@@ -107,6 +129,11 @@ func (s *story) play(template string) {
 		s.drawEvents()
 		s.drawInterruption()
 		s.settle()
+		if s.bucket != nil {
+			s.draw(ofAccidents)
+			s.settle()
+			s.leaveBranch()
+		}
 	}
 	s.loseEverything()
 }
@@ -115,7 +142,7 @@ func (s *story) play(template string) {
 func (s *story) letTimePass(chaptersLeft int) {
 	remaining := twoYears - s.days
 	days := remaining - (chaptersLeft-1)*longestAbsence
-	if s.seed > shortSeeds && s.oneIn(2) {
+	if !isShort(s.seed) && s.oneIn(2) {
 		days = max(days, s.random.IntN(longestAbsence))
 	}
 	days = min(days, remaining, longestAbsence)
@@ -128,7 +155,7 @@ func (s *story) letTimePass(chaptersLeft int) {
 func (s *story) storeSecret() {
 	next := secret{name: fmt.Sprintf("secret-%08x", s.random.Uint32()), value: fmt.Sprintf("value-%016x", s.random.Uint64())}
 	must.NoError(s.t, s.writeSecret(s.onDuty.computer, next))
-	next.written = time.Now()
+	next.written = s.now()
 	s.secrets = append(s.secrets, next)
 }
 

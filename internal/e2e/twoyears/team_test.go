@@ -157,7 +157,10 @@ func (s *story) begin(template string) {
 	s.onDuty = s.people[0]
 	copyTree(filepath.Join(template, "prod"), s.onDuty.path("prod"))
 	s.attach(s.onDuty.computer)
-	s.shareBackups(s.onDuty.computer)
+	if s.bucket == nil {
+		s.shareBackups(s.onDuty.computer)
+	}
+	s.addServices()
 	s.createRepository(s.onDuty.computer)
 	for _, p := range s.people[1:] {
 		s.clone(p.computer)

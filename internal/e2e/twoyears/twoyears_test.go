@@ -19,10 +19,11 @@ import (
 // onModel calls play with an empty model, and a clock that starts on the same day each time.
 func onModel(t *testing.T, programs string, seed uint64, play func(*story)) {
 	dir := t.TempDir()
+	b := newBucket(t, seed)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.February, 1, 9, 0, 0, 0, time.UTC)))
 		defer time.Sleep(time.Hour) // Idle connections end.
-		play(newStory(t, &model{t: t, dir: dir, programs: programs, locators: map[string]clusterdir.Provider{}}, dir, seed))
+		play(newStory(t, newModel(t, dir, programs), b, dir, seed))
 	})
 }
 
@@ -32,7 +33,7 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
 	useEmptyMirror(t, &computer{home: template})
 
-	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3", "1-40")) {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3", "1-80")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			onModel(t, programs, seed, func(s *story) { s.play(template) })
 		})
@@ -72,6 +73,9 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	})
 	if !testsuite.Slow {
 		return
+	}
+	for _, a := range absences {
+		t.Run(a.name, func(t *testing.T) { onModel(t, programs, 0, func(s *story) { a.play(s, template) }) })
 	}
 	t.Run("status calls due what up would do", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
