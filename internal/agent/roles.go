@@ -20,6 +20,8 @@ const (
 	rolesInterval = 30 * time.Minute
 	// rolesPerInterval makes it longer for a mount with more roles.
 	rolesPerInterval = 8
+	// firstLoginRounds is how long the first login may take after an unseal. It is repeated if it meets an election.
+	firstLoginRounds = 6
 )
 
 // watchRoles exports whether the login roles trust this node's CAs, until the context ends. The agent restarts when
@@ -28,12 +30,18 @@ func (a *Agent) watchRoles(ctx context.Context) {
 	var failure once
 	var due time.Time
 	var readAt time.Time // zero after a failure
+	roundsForLogin := firstLoginRounds
 	for range wait.Every(a.Interval).Attempts(ctx) {
 		isRecent := time.Now().Before(due) || a.Session.Unchanged(readAt)
 		isKnown := isRecent && a.Session.HasToken() // A lost login does not wait for the next reading.
 		if !a.Session.LogsIn() || isKnown || a.Member == nil || a.Member.Unsealed(ctx) != nil {
 			continue
 		}
+		if !a.Session.HasToken() && roundsForLogin > 0 {
+			roundsForLogin--
+			continue
+		}
+		roundsForLogin = 0
 		readAt = time.Now()
 		states, read, err := a.readRoles(ctx)
 		if err != nil {
