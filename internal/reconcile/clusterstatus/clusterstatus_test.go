@@ -193,6 +193,9 @@ var situations = []struct {
 }{
 	{"healthy", func(*cluster) {}, Serving, 0,
 		[]string{"https://vault.example.net:8200", "so 1 can fail", "backup 3 hours ago", "license.key in 100 days", "matches the nodes"}},
+	{"a token that waits on a node", func(c *cluster) {
+		c.Nodes[1].Status.Shares.Outstanding = []operator.OutstandingShare{{ID: "1", Owner: "bob", Description: "the root token for bob"}}
+	}, Serving, 1, []string{"On b, the root token for bob has not been fetched", "imagebuild shares fetch /"}},
 	{"not started", func(c *cluster) {
 		c.silence(0, 1, 2)
 		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))

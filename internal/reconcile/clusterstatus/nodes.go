@@ -49,6 +49,7 @@ func (c *collector) checkNodes(ctx context.Context) {
 		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, see imagebuild help lost-quorum.")
 	}
 	c.reportFindings(faults)
+	c.reportUnfetchedTokens()
 	if c.isMoving() {
 		move := machines.MoveTask(c.run.Dir, cluster.Size, c.view.APIPort())
 		c.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
@@ -113,7 +114,7 @@ func (c *collector) state() State {
 func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	var order []string
 	affected := map[string][]clusterdir.Node{}
-	for _, n := range c.view.Select(clusterdir.Node.Answers) {
+	for _, n := range c.view.Select(c.hasOwnFindings) {
 		for _, finding := range c.findings(n, faults) {
 			if affected[finding] == nil {
 				order = append(order, finding)
@@ -132,6 +133,23 @@ func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	}
 }
 
+// reportUnfetchedTokens leaves out the people who must fetch a key share, because they get their tokens with it.
+func (c *collector) reportUnfetchedTokens() {
+	for _, n := range c.view.Select(c.hasOwnFindings) {
+		for _, token := range n.Status.Shares.Outstanding {
+			if !slices.Contains(c.view.Unfetched(), token.Owner) {
+				c.ask(fmt.Sprintf("On %s, %s has not been fetched. Keep that node until %s has run this command.", n.Name, token.Description, token.Owner),
+					c.run.Dir.Command("shares fetch"))
+			}
+		}
+	}
+}
+
+// hasOwnFindings is false for a node whose only remedy is that of its fault.
+func (c *collector) hasOwnFindings(n clusterdir.Node) bool {
+	return n.Answers() && !n.IsLocked() && !n.IsForeign() && !c.view.IsLeftOut(n)
+}
+
 func (c *collector) askAboutCredentials(finding string, names []string) {
 	flags := []string{"--all"}
 	for _, name := range names {
@@ -143,9 +161,6 @@ func (c *collector) askAboutCredentials(finding string, names []string) {
 
 // findings returns those of node status, without what the faults and the key holders' tasks say already.
 func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []string {
-	if n.IsLocked() || n.IsForeign() || c.view.IsLeftOut(n) {
-		return nil
-	}
 	status := c.withoutFaults(n, faults)
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
@@ -165,9 +180,7 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	if n.NeedsEnrolment() || n.IsSealedOnPurpose() {
 		status.SelfUnseal = nil
 	}
-	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
-		return slices.Contains(c.view.Unfetched(), o.Owner)
-	})
+	status.Shares.Outstanding = nil
 	// up changes a node.hcl in this way, and the comparison names the nodes that need a reload.
 	needsReload := slices.Contains(clusterdir.Names(c.due.OtherConfig), n.Name)
 	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool {
