@@ -54,7 +54,7 @@ func receiveSyslog(ctx context.Context, file string) error {
 	runtime.GOMAXPROCS(1) // More threads would only wake each other.
 	log := slog.New(hints.NewTextHandler(os.Stderr, nil))
 	directory := filepath.Dir(file)
-	keeper := &syslogdevice.Keeper{Settings: node.MissedAuditPath, Directory: node.MissedAuditDirectory}
+	keeper := &syslogdevice.Keeper{Settings: node.MissedAuditPath, Directory: node.MissedAuditDirectory, Lineage: ownLineage}
 	device := syslogdevice.Device{Socket: int(sockets[0].Fd()), File: file, Keep: keeper.Keep, Log: log}
 
 	// The helpers end after the device, which may still pass them entries.

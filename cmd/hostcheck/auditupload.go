@@ -110,7 +110,7 @@ func expireAudit(ctx context.Context, id node.Identity, log *slog.Logger) error 
 	stores, err := openObjectStores(id, log)
 	errs := []error{err}
 	for _, store := range stores {
-		removed, err := audittrail.In(store, id.ClusterName).Expire(ctx, time.Now(), id.Snapshot.KeepAuditFor)
+		removed, err := audittrail.In(store, id.ClusterName).Expire(ctx, ownLineage(), time.Now(), id.Snapshot.KeepAuditFor)
 		if removed > 0 {
 			fmt.Printf("%s: deleted %d expired pieces of the audit log\n", store.Name(), removed)
 		}

@@ -17,7 +17,7 @@ func recoveriesInBuckets(log *slog.Logger) snapshot.Recoveries {
 	if err != nil && !errors.Is(err, operator.ErrNoSnapshotBlock) {
 		log.Warn("cannot open the buckets with the record of recoveries", "error", err)
 	}
-	return snapshot.Recoveries{Cluster: cluster, Sinks: sinks}
+	return snapshot.Recoveries{Cluster: cluster, Lineage: ownLineage(), Sinks: sinks}
 }
 
 // publishRecoveries repeats what the start of the server has tried, because a bucket may have been unreachable then.

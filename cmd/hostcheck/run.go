@@ -170,7 +170,7 @@ func runAgent(ctx context.Context) error {
 func peers(quiet *cluster.QuietWatch) telemetry.Peers {
 	var sets firewall.Nftables
 	return telemetry.Peers{
-		Record: leftout.Path, Clock: systemClock(), Quiet: quiet,
+		Record: leftout.Path, Lineage: ownLineage, Clock: systemClock(), Quiet: quiet,
 		IsOnlyPeer: sets.IsOnlyPeer, IsPeer: sets.IsPeer, IsLoadBalancer: sets.IsLoadBalancer,
 	}
 }

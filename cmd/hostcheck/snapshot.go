@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
@@ -103,8 +104,24 @@ func takeSnapshot(ctx context.Context, now bool) error {
 		if err := expireAudit(ctx, id, log); err != nil {
 			log.Warn("cannot delete the expired pieces of the audit log", "error", err)
 		}
+		if err := rereadImages(ctx, id, log); err != nil {
+			log.Warn("cannot confirm that the kept images are intact", "error", err)
+		}
 	}
 	return err
+}
+
+func ownLineage() lineage.ID { return lineage.Read(lineage.Directory) }
+
+func rereadImages(ctx context.Context, id node.Identity, log *slog.Logger) error {
+	stores, err := openObjectStores(id, log)
+	errs := []error{err}
+	for _, store := range stores {
+		if err := snapshot.RereadImages(ctx, store, id.ClusterName, time.Now); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", store.Name(), err))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // answerSnapshotCheck tells a reload whether the credentials for backups work.
@@ -159,7 +176,8 @@ func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logg
 	taker := snapshot.Taker{Options: snapshot.Options{
 		Source: source, Recipients: c.Recipients, Every: c.Every,
 		Retention:   snapshot.Retention{For: c.KeepFor, Least: c.KeepLeast, Most: c.KeepMost},
-		ClusterName: id.ClusterName, NodeID: id.NodeID, Server: own.server.ID, Now: time.Now, Log: log,
+		ClusterName: id.ClusterName, Lineage: ownLineage(), LastTaken: snapshot.LastTaken(snapshot.ResultPath),
+		NodeID: id.NodeID, Server: own.server.ID, Now: time.Now, Log: log,
 		Audit: render.DeclaredAudit(own.server, id.Audit), Tear: readTear, Escrow: agent.OwnEscrow(os.Getenv("CREDENTIALS_DIRECTORY")),
 	}}
 	taker.Progress = func(r snapshot.Result) {

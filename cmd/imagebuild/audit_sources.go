@@ -35,6 +35,7 @@ func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Sea
 	f.unasked = sources.Unasked
 	search.Sources = sources.All
 	search.Heads = sources.Heads
+	search.Family = sources.Family
 	search.Unreadable = sources.Unreadable
 	search.KeptSince = time.Now().Add(-cmp.Or(sources.Keep, node.DefaultKeepAuditFor()))
 	return search, err

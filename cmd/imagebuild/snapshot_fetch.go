@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -25,7 +28,8 @@ type fetchFlags struct {
 	fromStore, newest bool
 	format            *string
 
-	asked []*nodeclient.Node // empty if the stores are read directly
+	asked  []*nodeclient.Node // empty if the stores are read directly
+	family *lineage.Family    // nil: any lineage may be the cluster's
 	// copyAudit reads the places in which the archives were listed. It is nil if none could be opened.
 	copyAudit func(*auditfetch.Copier) error
 }
@@ -121,15 +125,39 @@ func (f *fetchFlags) copyArchives(c *cobra.Command, offers backupfetch.Offers, u
 		return []backupfetch.Copy{}, unlisted
 	}
 	if f.newest {
-		offers = offers.Newest()
+		offers = f.selectNewest(c, offers)
 	}
 	fetched, err := offers.Fetch(c.Context(), directory)
-	if len(fetched) > 0 {
-		if err := backupfetch.Report(c.Context(), f.asked, directory, fetched[0].Manifest); err != nil {
+	isOwn := func(c backupfetch.Copy) bool { return f.family == nil || c.Manifest.Lineage == f.family.Own }
+	if newest := slices.IndexFunc(fetched, isOwn); newest >= 0 {
+		if err := backupfetch.Report(c.Context(), f.asked, directory, fetched[newest].Manifest); err != nil {
 			printErrLine(c, "warning: "+page.PrintableLines(hints.Render(err)))
 		}
 	}
 	return fetched, errors.Join(unlisted, err)
+}
+
+// selectNewest says so if the dates alone would have chosen another backup, or if it cannot choose.
+func (f *fetchFlags) selectNewest(c *cobra.Command, offers backupfetch.Offers) backupfetch.Offers {
+	warn := func(sentence string) {
+		if sentence != "" {
+			printErrLine(c, "warning: "+page.Printable(sentence))
+		}
+	}
+	if f.family == nil {
+		candidates := offers.Candidates()
+		if doubt := candidates.Doubt(); doubt != "" {
+			warn(doubt + ". The newest backup of each lineage is copied: see imagebuild help lineage")
+		}
+		return candidates
+	}
+	newest := offers.ChosenBy(f.family).Newest()
+	var taken time.Time
+	if len(newest) > 0 {
+		taken = newest[0].Taken
+	}
+	warn(offers.PassedOver(f.family, taken))
+	return newest
 }
 
 func (f *fetchFlags) list(c *cobra.Command) (backupfetch.Offers, error) {
@@ -152,6 +180,11 @@ func (f *fetchFlags) inStoresOfDirectory(c *cobra.Command) (backupfetch.Offers, 
 		return nil, err
 	}
 	r.StoreCAs = user.CAs
+	record, err := r.Dir.Record()
+	if err != nil {
+		return nil, err
+	}
+	f.family = record.Family()
 	if _, err := stores.Open(c.Context(), r); err != nil {
 		return nil, err
 	}
@@ -181,7 +214,13 @@ func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
 		return nil, err
 	}
 	f.copyAudit = func(into *auditfetch.Copier) error { return into.FromNodes(c.Context(), statuses) }
+	f.family = backupfetch.FamilyOf(statuses)
+	if dir := clusterOf(c).dir; dir != "" && f.family == nil {
+		record, _ := dir.Record() // Without it, all lineages are copied.
+		f.family = record.Family()
+	}
 	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
+	offers = offers.Select(func(o backupfetch.ArchiveRef) bool { return !o.InStore || !f.family.Excludes(o.Lineage) })
 	return offers, errors.Join(unreachable, err)
 }
 

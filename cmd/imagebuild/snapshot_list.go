@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 )
@@ -139,7 +142,8 @@ func objectStoresOf(c *cobra.Command, file string) ([]node.SnapshotSink, error) 
 
 func printListings(c *cobra.Command, format string, listings []snapshot.Listing) error {
 	var failures []error
-	rows := [][]string{{"SINK", "BACKUP", "TAKEN", "SIZE", "CLUSTER ID", "STATE"}}
+	rows := [][]string{{"SINK", "BACKUP", "TAKEN", "SIZE", "CLUSTER ID", "LINEAGE", "STATE"}}
+	lineages := map[lineage.ID]bool{}
 	for _, l := range listings {
 		if l.Error != "" {
 			failures = append(failures, fmt.Errorf("list %s: %s", l.Sink, l.Error))
@@ -147,11 +151,19 @@ func printListings(c *cobra.Command, format string, listings []snapshot.Listing)
 			c.PrintErrln(page.Printable(l.Sink) + " contains no backups")
 		}
 		for _, a := range l.Archives {
-			var cluster string
+			var cluster, ofLineage string
 			if a.Manifest != nil {
 				cluster = a.Manifest.ClusterID
+				ofLineage = cmp.Or(string(a.Manifest.Lineage), "unnamed")
+				lineages[a.Manifest.Lineage] = true
 			}
-			rows = append(rows, []string{l.Sink, a.Name, a.Taken.Format(time.RFC3339), restore.Size(a.Bytes), cluster, archiveState(a)})
+			rows = append(rows, []string{l.Sink, a.Name, a.Taken.Format(time.RFC3339), restore.Size(a.Bytes), cluster, ofLineage, archiveState(a)})
+		}
+	}
+	if len(lineages) < 2 {
+		column := slices.Index(rows[0], "LINEAGE")
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], column, column+1)
 		}
 	}
 	var err error

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -164,6 +165,10 @@ func (a *Agent) startJoining(ctx context.Context) {
 	o.Stop = a.stopRemovedServer
 	o.Discover = a.Discover
 	o.StateDir = a.StateDir
+	if a.Peers.IsPeer != nil {
+		_, o.AgentPort, _ = net.SplitHostPort(a.Listen) // All members have the same port.
+		o.IsPeer = a.Peers.IsPeer
+	}
 	if a.Machine != nil {
 		o.Admit = Admission(id, a.Machine)
 	}

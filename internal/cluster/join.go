@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,8 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 		if err := j.marks.noteJoined(p.leader.state.clusterID); err != nil {
 			j.Log.WarnContext(ctx, "cannot update the mark of this node's reset", "error", err)
 		}
-		j.Session.logInSoon() // The active node may have refused this address, which does not matter for the local server.
+		j.followLineage(ctx, cmp.Or(p.leader.state.leaderCluster, p.leader.address)) // before the server can write an audit entry
+		j.Session.logInSoon()                                                        // The active node may have refused this address, which does not matter for the local server.
 		return Unseal, nil
 	}
 	refusal := explainJoin(vault.Reason(err))

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -51,6 +52,10 @@ type Options struct {
 	Restart  func(context.Context) error
 	Resolver Resolver // nil: the host's
 	Discover Discover // nil: auto_join is unsupported
+	// AgentPort is where the active node's agent tells the cluster's lineage; empty: it is not asked.
+	AgentPort string
+	// IsPeer is that of [Joiner.Agents].
+	IsPeer func(netip.Addr) bool
 	// Transport replaces the network for requests to the API, for a model of a cluster. It is nil outside tests.
 	Transport http.RoundTripper
 	Report    func(Status)
@@ -99,6 +104,7 @@ type Joiner struct {
 	assessed   assessment
 
 	auditRepair      auditRepair
+	lineageSource    lineageSource
 	lacksLoginSince  time.Time
 	hasFreedLock     bool                 // that of an earlier boot, if there was one
 	unreachableSince map[string]time.Time // by address, while there is no cluster

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -57,6 +58,7 @@ func (j *Joiner) listed(ctx context.Context, p *pass) (State, error) {
 		j.Log.WarnContext(ctx, "this node is a member, but its server keeps reporting that it was removed: /v1/sys/health returns 530, /healthz does not", "issue", slowReplay)
 	}
 	j.markMember(p.own)
+	j.followActiveLineage(ctx, p.own)
 	j.noteSeal(p.own)
 	return Ready, j.fitToServe(ctx, p.own)
 }
@@ -156,7 +158,10 @@ func (j *Joiner) markMember(own serverState) {
 		err = j.marks.write(memberMark, current)
 	case current.Cluster != "" && current.Cluster != old.Cluster:
 		current.At = old.At
-		err = j.marks.write(memberMark, current)
+		if old.Cluster != "" {
+			err = j.noteOtherData()
+		}
+		err = errors.Join(err, j.marks.write(memberMark, current))
 	}
 	if err == nil {
 		err = j.marks.remove(expectedMark)
@@ -188,6 +193,7 @@ func (j *Joiner) watch(ctx context.Context) {
 			j.update(func(s *Status) { s.Leader = own.leader })
 			j.noteSeal(own)
 			j.markMember(own)
+			j.followActiveLineage(ctx, own)
 			if j.fitToServe(ctx, own) != nil {
 				return
 			}

@@ -160,5 +160,6 @@ func (j *Joiner) checkAlone(ctx context.Context, own serverState) {
 	j.enter(Off, "")
 	if !own.sealed {
 		j.markMember(own)
+		j.followActiveLineage(ctx, own)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // RecordFile is the name of the [Record] in a directory.
@@ -21,6 +22,9 @@ var recordFormat = stored.Format[Record]{Schema: "strongroom.up-state/v1", Ident
 type Record struct {
 	// ClusterID shows that the cluster exists, even while all its nodes are silent.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// Lineage tells the cluster from its copies, which have the same id. Ancestors are those of [lineage.Family].
+	Lineage   lineage.ID   `json:"lineage,omitempty"`
+	Ancestors []lineage.ID `json:"ancestors,omitempty"`
 	// Seal is the [Cluster.Seal] of the last version of the directory that the nodes ran.
 	Seal string `json:"seal,omitempty"`
 	// Revision counts the versions of the directory that were applied to the cluster.

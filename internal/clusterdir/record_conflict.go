@@ -29,6 +29,7 @@ func decodeRecord(content []byte) (Record, error) {
 }
 
 func mergeRecords(later, earlier Record) Record {
+	later.SetFamily(cmp.Or(later.Family(), earlier.Family()))
 	later.ClusterID = cmp.Or(later.ClusterID, earlier.ClusterID)
 	later.Seal = cmp.Or(later.Seal, earlier.Seal)
 	later.Restore = cmp.Or(later.Restore, earlier.Restore)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
@@ -134,19 +135,15 @@ func (d *destroyer) keepAuditOfBucket(ctx context.Context) error {
 	if _, inCloud := d.Provider.(stores.CloudProvider); !inCloud || len(d.teardown.Purge) == 0 {
 		return nil
 	}
-	record, err := d.Dir.Record()
-	if err != nil {
-		return err
-	}
 	copier := &auditfetch.Copier{Folder: d.Dir.Path(backups.CopiesDir)}
-	err = backups.CopyAuditFromStores(ctx, d.Run, copier)
+	err := backups.CopyAuditFromStores(ctx, d.Run, copier)
 	if copier.Pieces > 0 {
 		d.Say("Copied the audit log from the bucket to " + copier.Folder + ".")
 	}
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case len(record.Audit) == 0 && copier.Pieces == 0, errors.Is(err, stores.ErrNone): // No node has written a piece there.
+	case errors.Is(err, stores.ErrNone), errors.Is(err, stores.ErrUnknown), apierror.IsNotFound(err): // There is no bucket.
 		return nil
 	case d.Options.NoBackup:
 		d.Say("warning: going on although audit entries may be lost: " + inOneLine(err))

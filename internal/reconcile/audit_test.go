@@ -55,14 +55,13 @@ func TestBucketOfACloudIsDeletedOnlyWhenItsAuditLogIsCopied(t *testing.T) {
 	n := audittest.Start(t, operatortest.NewSite(t), "prod-1")
 	n.Bucket = t.TempDir()
 	n.Write(time.Now().AddDate(0, -6, 0))
-	head := n.Write(time.Now())
+	n.Write(time.Now())
 	d := &destroyer{up: newUp(t, "alice"), teardown: platform.Teardown{Purge: []clusterdir.Step{{Title: "Delete the bucket."}}}}
 	d.Options = clusterdir.Options{Destroy: true, DeleteBackups: true}
 	d.Access = keyOwner{d.Access}
 	d.write(t, clusterdir.ClusterCA, string(certtest.NewCA(t, certtest.Today()).PEM))
 	d.write(t, "keys/id.age", "")
 	d.write(t, "keys/key.age", "")
-	must.NoError(t, d.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = clusterdir.AuditStreams{{Head: head}} }))
 	firstStep := d.purge()[0].Do
 
 	d.Provider = inCloud{withStore{sink: trustedSink(refusingStore(t, http.MethodGet, http.StatusForbidden, "AccessDenied"))}}

@@ -78,12 +78,23 @@ func (d *destroyer) run(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := d.recordLineage(); err != nil {
+		return err
+	}
 	for i, a := range p.actions {
 		if err := d.announced(ctx, p, i, a.Do); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// recordLineage lets the machines say whose backups are theirs, because this copy of the directory may name another lineage.
+func (d *destroyer) recordLineage() error {
+	if !d.view.Serves() {
+		return nil
+	}
+	return d.Dir.UpdateRecord(func(r *clusterdir.Record) { r.SetFamily(r.FamilyIn(d.view)) })
 }
 
 // examine finds the cluster, and refuses one that this copy of the directory does not describe.
@@ -180,10 +191,10 @@ func (d *destroyer) checkMachinesAreKnown() error {
 		"pull the directory, and destroy a lab in the copy that has started it; if the machines are gone, run "+d.RepeatWith("--allow-outdated"))
 }
 
-// checkNotRestored protects the backups of a cluster that was restored elsewhere, and that has the same name and id.
+// checkNotRestored protects the images and the key of a cluster that was restored elsewhere, and that has the same name and id.
 func (d *destroyer) checkNotRestored() error {
 	isGoneHere := d.record.Teardown.Finished && len(d.teardown.Machines) == 0
-	newest := d.backups.Copy
+	newest := d.backups.Latest
 	hasLaterBackup := newest != nil && newest.Taken.After(d.record.Teardown.Time)
 	if !d.Options.DeleteBackups || d.Options.AllowOutdated || !isGoneHere || !hasLaterBackup {
 		return nil

@@ -36,7 +36,7 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 		r.add(true, "Any machine of the member at %s, with the cluster's data.", host)
 	}
 	for _, place := range d.undeleted {
-		r.add(true, "Backups in %s that could not be deleted, or that are not known to be this cluster's. "+
+		r.add(true, "Backups in %s that could not be deleted, or that are not known to be this cluster's, such as those from before a restore. "+
 			"Delete them there, or give a new cluster another prefix.", place)
 	}
 	if d.Options.DeleteBackups {

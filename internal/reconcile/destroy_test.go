@@ -25,7 +25,7 @@ func TestBackupsThatAreNewerThanTheTeardownAreNotDeleted(t *testing.T) {
 		d := destroyer{
 			up:      &up{observer: newObserver(&clusterdir.Run{Dir: "prod", Options: c.options})},
 			record:  clusterdir.Record{Teardown: clusterdir.Teardown{Time: destroyed, Finished: true}},
-			backups: backups.Assessment{Copy: &backups.Copy{Taken: c.taken}},
+			backups: backups.Assessment{Latest: &backups.Copy{Taken: c.taken}},
 		}
 		if err := d.checkNotRestored(); (err != nil) != c.isRefused {
 			t.Errorf("%s: %v", name, err)

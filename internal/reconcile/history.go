@@ -136,6 +136,7 @@ func (u *up) recordUnchanged(ctx context.Context, p *plan) error {
 	}
 	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
 		r.Location = p.view.Location
+		r.SetFamily(r.FamilyIn(p.view))
 		r.Teardown = clusterdir.Teardown{}
 		if !p.image.IsSubstitute() { // Another computer may have the original.
 			r.Image = p.image

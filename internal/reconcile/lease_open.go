@@ -98,6 +98,7 @@ func (u *up) recordCluster(id string, v clusterdir.View) error {
 		return nil
 	}
 	return u.Dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.SetFamily(r.FamilyIn(v))
 		r.ClusterID = id
 		r.Location = v.Location
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
@@ -315,6 +316,11 @@ func (u *up) doWatched(ctx context.Context, p *plan, i int) error {
 func (u *up) do(ctx context.Context, p *plan, i int) error {
 	kind := p.actions[i].Kind
 	if kind.privilege() == apply {
+		if isFirst := !u.hasApplied; isFirst && u.Options.Restore != "" {
+			if err := backups.BeginRestore(u.Run, p.view); err != nil {
+				return err
+			}
+		}
 		u.hasApplied = true
 	}
 	if kind.privilege() < apply || u.lease == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
 	"github.com/strongroom/strongroom/internal/vault/leases"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
@@ -230,7 +231,9 @@ type BackupStatus struct {
 	EverySeconds int64 `json:"every_seconds"`
 	// InStore means that at least one sink is an object store, which outlives the nodes.
 	InStore   bool        `json:"in_store"`
+	Lineage   lineage.ID  `json:"lineage,omitempty"`
 	Taken     BackupEvent `json:"taken,omitzero"`
+	Stored    BackupEvent `json:"stored,omitzero"`  // the latest backup in an object store
 	Fetched   BackupEvent `json:"fetched,omitzero"` // with the date of the newest archive that an admin has copied
 	Rehearsed BackupEvent `json:"rehearsed,omitzero"`
 	// Failing means that the node's last attempt has failed for at least one sink.
@@ -242,10 +245,11 @@ func (b BackupStatus) ReachStore() bool { return b.InStore && !b.Failing }
 
 // BackupEvent is the latest backup, copy or rehearsal.
 type BackupEvent struct {
-	At        time.Time `json:"at"`
-	ClusterID string    `json:"cluster_id"`
-	Failed    bool      `json:"failed,omitempty"`
-	Sealed    bool      `json:"sealed,omitempty"` // the rehearsal's server has stayed sealed
+	At        time.Time  `json:"at"`
+	ClusterID string     `json:"cluster_id"`
+	Lineage   lineage.ID `json:"lineage,omitempty"` // only of a backup
+	Failed    bool       `json:"failed,omitempty"`
+	Sealed    bool       `json:"sealed,omitempty"` // the rehearsal's server has stayed sealed
 }
 
 // FailedWithKeys reports whether a rehearsal has failed although it had the shares or the seal. One that stays sealed

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 const (
@@ -191,6 +193,7 @@ func (o *Outbox) sealText(ctx context.Context, lines []byte, written time.Time) 
 
 func (o *Outbox) writer() (audittrail.Writer, error) {
 	w, err := NewWriter(o.state.Settings)
+	w.Lineage = lineage.Read(filepath.Join(o.Root, lineage.Directory))
 	w.Key = o.state.Key
 	w.Head = o.state.Head
 	return w, err

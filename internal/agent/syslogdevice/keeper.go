@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // Keeper seals missed entries into pieces of the audit trail. Each run of the program begins a stream of its own, so
@@ -23,6 +24,7 @@ import (
 type Keeper struct {
 	Settings  string // contains a [node.MissedAudit]
 	Directory string
+	Lineage   func() lineage.ID // may be nil
 	// Otherwise takes each line if the settings name no recipient. If it is nil, the lines cannot be kept.
 	Otherwise func(line []byte)
 
@@ -87,6 +89,9 @@ func (k *Keeper) writer() (audittrail.Writer, error) {
 	}
 	writer, err := outbox.NewWriter(node.AuditTrail{Cluster: settings.Cluster, NodeID: settings.NodeID, Recipients: settings.Recipients})
 	writer.Key = k.key
+	if k.Lineage != nil {
+		writer.Lineage = k.Lineage()
+	}
 	return writer, err
 }
 

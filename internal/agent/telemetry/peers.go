@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -8,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
@@ -15,6 +17,8 @@ import (
 type Peers struct {
 	// Record is the path of the record of recoveries.
 	Record string
+	// Lineage returns the node's lineage. It may be nil.
+	Lineage func() lineage.ID
 	// Clock serves the node's time. It may be nil.
 	Clock http.Handler
 	// IsOnlyPeer reports whether the firewall admits an address for no other reason than that it may be a member's.
@@ -35,6 +39,9 @@ func (p Peers) Serve(others http.Handler) http.Handler {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET "+leftout.Endpoint, p.guard(http.HandlerFunc(p.serveRecord)))
+	if p.Lineage != nil {
+		mux.Handle("GET "+lineage.Endpoint, p.guard(http.HandlerFunc(p.serveLineage)))
+	}
 	if p.Clock != nil {
 		mux.Handle("GET "+timekeeper.Endpoint, p.guard(p.Clock))
 	}
@@ -95,4 +102,9 @@ func (p Peers) serveRecord(w http.ResponseWriter, _ *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = w.Write(content) // The client asks again.
+}
+
+func (p Peers) serveLineage(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain")
+	_, _ = fmt.Fprintln(w, p.Lineage()) // The client asks again.
 }

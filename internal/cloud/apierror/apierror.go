@@ -42,6 +42,7 @@ func (r Response) Describe(denied, missing string) error {
 		hint = denied
 	case r.Status == http.StatusNotFound:
 		hint = missing
+		err = absence{err}
 	}
 	return hints.With(err, hint)
 }
@@ -50,6 +51,11 @@ type denial struct{ error }
 
 // IsDenied reports whether an API has refused a request for lack of a permission, so that a second attempt would fail too.
 func IsDenied(err error) bool { return errors.As(err, new(denial)) }
+
+type absence struct{ error }
+
+// IsNotFound reports whether an API has answered that something does not exist.
+func IsNotFound(err error) bool { return errors.As(err, new(absence)) }
 
 // Unanswered describes an error without a response. It blames the node's firewall, unless the error has a better hint. It
 // returns nil for nil.

@@ -221,7 +221,8 @@ func (s *Bucket) list(ctx context.Context) (objects []objectstore.Object, folder
 			folders = append(folders, objectstore.FolderName(s.Prefix, sdk.ToString(p.Prefix)))
 		}
 		for _, o := range page.Contents {
-			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(sdk.ToString(o.Key), s.Prefix), Size: sdk.ToInt64(o.Size)})
+			name := strings.TrimPrefix(sdk.ToString(o.Key), s.Prefix)
+			objects = append(objects, objectstore.Object{Name: name, Size: sdk.ToInt64(o.Size), Modified: sdk.ToTime(o.LastModified)})
 		}
 	}
 	return objects, folders, nil

@@ -139,7 +139,11 @@ func (a *Bucket) list(ctx context.Context) (objects []objectstore.Object, folder
 			folders = append(folders, objectstore.FolderName(a.Prefix, *p.Name))
 		}
 		for _, b := range page.Segment.BlobItems {
-			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(*b.Name, a.Prefix), Size: *b.Properties.ContentLength})
+			o := objectstore.Object{Name: strings.TrimPrefix(*b.Name, a.Prefix), Size: *b.Properties.ContentLength}
+			if b.Properties.LastModified != nil {
+				o.Modified = *b.Properties.LastModified
+			}
+			objects = append(objects, o)
 		}
 	}
 	return objects, folders, nil

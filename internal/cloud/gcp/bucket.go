@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/api/googleapi"
 
@@ -195,7 +196,7 @@ func (g *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
 }
 
 func (g *Bucket) list(ctx context.Context) (objects []objectstore.Object, folders []string, _ error) {
-	query := url.Values{"prefix": {g.Prefix}, "delimiter": {"/"}, "fields": {"nextPageToken,prefixes,items(name,size)"}}
+	query := url.Values{"prefix": {g.Prefix}, "delimiter": {"/"}, "fields": {"nextPageToken,prefixes,items(name,size,timeCreated)"}}
 	for {
 		response, err := g.do(ctx, http.MethodGet, g.address("", "", query), http.Header{}, nil)
 		if err != nil {
@@ -205,8 +206,9 @@ func (g *Bucket) list(ctx context.Context) (objects []objectstore.Object, folder
 			Next     string   `json:"nextPageToken"`
 			Prefixes []string `json:"prefixes"`
 			Items    []struct {
-				Name string `json:"name"`
-				Size int64  `json:"size,string"`
+				Name    string    `json:"name"`
+				Size    int64     `json:"size,string"`
+				Created time.Time `json:"timeCreated"` // of this generation
 			} `json:"items"`
 		}
 		err = json.NewDecoder(text.Limit(response.Body, text.MaxFile)).Decode(&page)
@@ -218,7 +220,7 @@ func (g *Bucket) list(ctx context.Context) (objects []objectstore.Object, folder
 			folders = append(folders, objectstore.FolderName(g.Prefix, p))
 		}
 		for _, o := range page.Items {
-			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(o.Name, g.Prefix), Size: o.Size})
+			objects = append(objects, objectstore.Object{Name: strings.TrimPrefix(o.Name, g.Prefix), Size: o.Size, Modified: o.Created})
 		}
 		if page.Next == "" {
 			return objects, folders, nil

@@ -48,6 +48,8 @@ type Upload interface {
 type Object struct {
 	Name string
 	Size int64
+	// Modified is when the object was last written, by the store's clock.
+	Modified time.Time `json:",omitzero"`
 }
 
 var (

@@ -11,17 +11,20 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // Piece is what the name of a piece says. Its times are those of the entries, in UTC and in whole seconds. The newest
 // piece of a stream is called its head.
 type Piece struct {
-	First, Last time.Time // of one day
-	Node        string    // the node's name, for people
-	Stream      string    // the fingerprint of the key that signs the stream
-	Number      uint64    // from 1
-	After       time.Time // the previous piece's Last; zero for the first piece
-	Sum         string    // the beginning of the file's SHA-256
+	First, Last time.Time  // of one day
+	Node        string     // the node's name, for people
+	Lineage     lineage.ID // of the node when it sealed the piece
+	Stream      string     // the fingerprint of the key that signs the stream
+	Number      uint64     // from 1
+	After       time.Time  // the previous piece's Last; zero for the first piece
+	Sum         string     // the beginning of the file's SHA-256
 }
 
 const (
@@ -37,7 +40,8 @@ const (
 var ErrDamaged = errors.New("the piece is damaged")
 
 var nameForm = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\d{8}T\d{6}Z)-(\d{6}Z)\.([A-Za-z0-9._-]{1,64})\.([0-9a-f]{16})\.(\d{6,15})\.after-(\d{8}T\d{6}Z|start)\.([0-9a-f]{16})\.jsonl\.zst\.age$`)
+	return regexp.MustCompile(`^(\d{8}T\d{6}Z)-(\d{6}Z)\.([A-Za-z0-9._-]{1,64})\.([0-9a-f]{16})\.(\d{6,15})\.after-(\d{8}T\d{6}Z|start)` +
+		`(?:\.of-(` + lineage.Pattern + `))?\.([0-9a-f]{16})\.jsonl\.zst\.age$`)
 })
 
 // Name returns the name of the piece's file. Names sort by time.
@@ -49,7 +53,11 @@ func (p Piece) stem() string {
 	if !p.After.IsZero() {
 		after = p.After.Format(stampForm)
 	}
-	return fmt.Sprintf("%s-%s.%s.%s.%06d.after-%s", p.First.Format(stampForm), p.Last.Format(clockForm), p.Node, p.Stream, p.Number, after)
+	stem := fmt.Sprintf("%s-%s.%s.%s.%06d.after-%s", p.First.Format(stampForm), p.Last.Format(clockForm), p.Node, p.Stream, p.Number, after)
+	if p.Lineage == lineage.Unnamed {
+		return stem
+	}
+	return stem + ".of-" + string(p.Lineage)
 }
 
 // ParseName parses the name of a piece. A name that it accepts is safe as the name of a file, and on a terminal.
@@ -59,7 +67,7 @@ func ParseName(name string) (Piece, error) {
 		return Piece{}, notAName(name)
 	}
 	// A value that cannot be parsed gives another name, which is refused below.
-	p := Piece{Node: parts[3], Stream: parts[4], Sum: parts[7]}
+	p := Piece{Node: parts[3], Stream: parts[4], Lineage: lineage.ID(parts[7]), Sum: parts[8]}
 	p.First, _ = time.Parse(stampForm, parts[1])
 	p.Last, _ = time.Parse(stampForm, parts[1][:len(stampForm)-len(clockForm)]+parts[2])
 	p.Number, _ = strconv.ParseUint(parts[5], 10, 64)

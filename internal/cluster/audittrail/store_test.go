@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // fill stores one piece for each of some days after noon.
@@ -86,9 +87,30 @@ func TestExpiryCountsOnlyDaysWithPieces(t *testing.T) {
 		store := In(snapshot.File{Directory: t.TempDir()}, "prod")
 		w, _ := newWriter(t)
 		fill(t, store, &w, c.days...)
-		removed, err := store.Expire(t.Context(), noon.AddDate(0, 0, c.today), 3*day)
+		removed, err := store.Expire(t.Context(), lineage.Unnamed, noon.AddDate(0, 0, c.today), 3*day)
 		if got := daysIn(t, store, time.Time{}); err != nil || !slices.Equal(got, c.want) || removed != len(c.days)-len(c.want) {
 			t.Errorf("%s: removed %d, and kept %v, want %v: %v", name, removed, got, c.want, err)
+		}
+	}
+}
+
+func TestExpiryLeavesAnotherLineageUntilItHasBeenSilentForAYear(t *testing.T) {
+	const own = "20270101T000000Z-0000000c"
+	for name, c := range map[string]struct{ others, ownDays, want []int }{
+		"an original that runs":   {[]int{-900, -1}, []int{-5, -4, -3, -2, 0}, []int{-900, -4, -3, -2, -1, 0}},
+		"an original that is off": {[]int{-900, -300}, []int{-3, -2, -1, 0}, []int{-900, -300, -3, -2, -1, 0}},
+		"a copy of an archive":    {[]int{-900, -800}, []int{0}, []int{-900, -800, 0}},
+		"an ancestor":             {[]int{-900, -366}, []int{-3, -2, -1, 0}, []int{-3, -2, -1, 0}},
+	} {
+		store := In(snapshot.File{Directory: t.TempDir()}, "prod")
+		other, _ := newWriter(t)
+		fill(t, store, &other, c.others...)
+		w, _ := newWriter(t)
+		w.Lineage = own
+		fill(t, store, &w, c.ownDays...)
+		_, err := store.Expire(t.Context(), own, noon, 3*day)
+		if got := daysIn(t, store, time.Time{}); err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: kept %v, want %v: %v", name, got, c.want, err)
 		}
 	}
 }
@@ -97,7 +119,7 @@ func TestNothingExpiresWithoutARetention(t *testing.T) {
 	store := In(snapshot.File{Directory: t.TempDir()}, "prod")
 	w, _ := newWriter(t)
 	fill(t, store, &w, -3, -2, -1, 0)
-	if removed, err := store.Expire(t.Context(), noon, 0); removed > 0 || err != nil {
+	if removed, err := store.Expire(t.Context(), lineage.Unnamed, noon, 0); removed > 0 || err != nil {
 		t.Errorf("removed %d: %v", removed, err)
 	}
 }

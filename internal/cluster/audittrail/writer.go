@@ -12,6 +12,8 @@ import (
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // Writer seals the pieces of one stream. Its caller stores Key and Head durably.
@@ -19,6 +21,7 @@ type Writer struct {
 	Key        ed25519.PrivateKey
 	Head       Piece // the stream's newest piece; zero at first
 	Cluster    string
+	Lineage    lineage.ID
 	Node       string // the node's name
 	NodeID     string
 	Recipients []age.Recipient
@@ -83,12 +86,13 @@ var unfitForName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustComp
 func (w Writer) next(first, last time.Time) Piece {
 	node := unfitForName().ReplaceAllString(w.Node, "-")
 	return Piece{
-		First:  inSeconds(first),
-		Last:   inSeconds(last),
-		Node:   node[:min(len(node), 64)],
-		Stream: w.Stream(),
-		Number: w.Head.Number + 1,
-		After:  w.Head.Last,
+		First:   inSeconds(first),
+		Last:    inSeconds(last),
+		Node:    node[:min(len(node), 64)],
+		Lineage: w.Lineage,
+		Stream:  w.Stream(),
+		Number:  w.Head.Number + 1,
+		After:   w.Head.Last,
 	}
 }
 

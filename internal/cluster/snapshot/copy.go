@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -51,10 +50,13 @@ func (f File) Copy(ctx context.Context, m Manifest, download func(io.Writer) err
 	if err := file.Commit(); err != nil {
 		return err
 	}
-	return objectstore.Put(ctx, f, m.Archive+manifestSuffix, manifest)
+	if err := objectstore.Put(ctx, f, m.Archive+manifestSuffix, manifest); err != nil {
+		return err
+	}
+	return NoteWritten(ctx, f, m.Archive, m.Encrypted.Size)
 }
 
-var errNotAsManifest = errors.New("the backup differs from what its manifest describes")
+var errNotAsManifest = damage("the backup differs from what its manifest describes")
 
 type boundedCounter struct {
 	*counter

@@ -41,9 +41,9 @@ func (t *Taker) download(ctx context.Context, before cluster.SourceState, patien
 	m := Manifest{
 		Schema: Schema, Taken: t.Now().UTC().Truncate(time.Second),
 		ClusterName: t.ClusterName, ClusterID: before.ClusterID, NodeID: t.NodeID, Server: t.Server, Version: before.Version,
-		Audit: t.Audit, Escrow: t.Escrow,
+		Lineage: t.Lineage, Audit: t.Audit, Escrow: t.Escrow,
 	}
-	m.Archive = name(t.ClusterName, before.ClusterID, m.Taken)
+	m.Archive = name(t.ClusterName, Owner(m.ClusterID, m.Lineage), m.Taken)
 	for _, b := range branches {
 		b.name <- m.Archive
 	}

@@ -76,7 +76,7 @@ func (f File) List(context.Context) ([]Object, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, Object{Name: e.Name(), Size: info.Size()})
+		out = append(out, Object{Name: e.Name(), Size: info.Size(), Modified: info.ModTime()})
 	}
 	return out, nil
 }

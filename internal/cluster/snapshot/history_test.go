@@ -245,12 +245,11 @@ func TestRestoredClusterContinuesItsBackups(t *testing.T) {
 
 func TestDamagedArchivesDoNotCount(t *testing.T) {
 	s := newSite(t)
-	s.Retention.Least = 1
 	names := s.backups(2)
 	s.sink.objects[names[1]] = "short"
 	s.Retention.For, s.Every = time.Hour, day
-	if s.after(time.Minute); s.last.Archive != names[0] {
-		t.Errorf("the newest backup is %s, want %s", s.last.Archive, names[0])
+	if s.after(time.Minute) == "" {
+		t.Errorf("no backup takes the place of %s", names[1])
 	}
 	s.has(names...)
 	s.ignores(Ignored{Unverified: 1})

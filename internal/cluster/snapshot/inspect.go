@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -18,6 +19,12 @@ func (m Manifest) IsEncryptedTo(recipient string) bool {
 	return slices.Contains(m.Recipients, Fingerprint(recipient))
 }
 
+// Compare reads an archive to its end, and returns [ErrDamaged] unless it is what the manifest describes.
+func (m Manifest) Compare(archive io.Reader) error {
+	_, err := m.Inspect(archive, nil, true)
+	return err
+}
+
 // Inspect is a faster [CheckFile] for an archive that a node has verified. It returns which shares the data requires.
 //
 // With identities, it decrypts the header, and also the rest if the manifest does not name the shares. With compareSum,
@@ -32,10 +39,7 @@ func (m Manifest) Inspect(archive io.Reader, identities []age.Identity, compareS
 	if _, err := io.Copy(io.Discard, archive); err != nil {
 		return required, err
 	}
-	if read.sum() != m.Encrypted {
-		return required, errNotAsManifest
-	}
-	return required, undecrypted
+	return required, cmp.Or(m.compareSum(read.sum()), undecrypted)
 }
 
 func (m Manifest) requiredKeys(archive io.Reader, identities []age.Identity) (raftdata.Keys, error) {
@@ -52,4 +56,11 @@ func (m Manifest) requiredKeys(archive io.Reader, identities []age.Identity) (ra
 	var found details
 	_, err = verifyInto(&found, plain)
 	return found.keys, err
+}
+
+func (m Manifest) compareSum(read Sum) error {
+	if read != m.Encrypted {
+		return errNotAsManifest
+	}
+	return nil
 }

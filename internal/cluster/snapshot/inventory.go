@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // backup is a verified archive of this cluster.
@@ -17,11 +20,15 @@ type backup struct {
 	misdated  bool // it is dated in the future, or its name and its manifest disagree about the date
 }
 
-// inventory is what a sink contains under the name of a cluster. Only the cluster's id determines what belongs to the cluster.
+// inventory is what a sink contains under the name of a cluster. Only the cluster's id and lineage determine what belongs to it.
 type inventory struct {
-	own        []backup       // the latest first, in the order of [arrange]
-	unfinished []string       // archives of this cluster without a manifest
-	orphans    []string       // manifests and test results of this cluster without an archive
+	own        []backup    // the latest first, in the order of [arrange]
+	unfinished []string    // archives of this cluster without a manifest
+	orphans    []string    // manifests and test results of this cluster without an archive
+	lost       []time.Time // the dates of this cluster's backups that have vanished or are damaged
+	related    []backup    // of the other lineages with this cluster's id, the newest first
+	staleNotes []string    // of readings of objects that no longer exist
+	contents   Contents
 	foreign    map[string]int // number of archives of other clusters, by cluster id
 	unverified []error        // one for each archive that is damaged, or whose cluster is unknown
 }
@@ -31,21 +38,35 @@ func (v inventory) counted() []backup {
 	return slices.DeleteFunc(slices.Clone(v.own), func(b backup) bool { return b.misdated })
 }
 
+// relatedLineages groups the backups of the other lineages, the newest first.
+func (v inventory) relatedLineages() map[lineage.ID][]backup {
+	lineages := map[lineage.ID][]backup{}
+	for _, b := range v.related {
+		lineages[b.Lineage] = append(lineages[b.Lineage], b)
+	}
+	return lineages
+}
+
 // sinkIndex is a sink as one cluster sees it. It reads each manifest once, since a manifest never changes.
 type sinkIndex struct {
 	Sink
 	name, id  string // of the cluster
+	lineage   lineage.ID
 	manifests map[string]Manifest
 }
 
 func newShelf(s Sink, clusterName, clusterID string) *sinkIndex {
-	return &sinkIndex{s, clusterName, clusterID, map[string]Manifest{}}
+	return &sinkIndex{Sink: s, name: clusterName, id: clusterID, manifests: map[string]Manifest{}}
 }
 
-// Orphans returns the manifests and the results of restore tests that a cluster has left without their archives.
-func Orphans(ctx context.Context, s Sink, clusterName, clusterID string) ([]string, error) {
-	v, err := newShelf(s, clusterName, clusterID).survey(ctx, time.Now)
-	return v.orphans, err
+func (s *sinkIndex) named(archive string) bool { return namedBy(Owner(s.id, s.lineage), archive) }
+
+// Orphans returns the manifests, the results of restore tests and the notes that a cluster has left without their archives.
+func Orphans(ctx context.Context, s Sink, clusterName, clusterID string, l lineage.ID) ([]string, error) {
+	index := newShelf(s, clusterName, clusterID)
+	index.lineage = l
+	v, err := index.survey(ctx, time.Now)
+	return append(v.orphans, v.staleNotes...), err
 }
 
 // errUnread marks a manifest that the sink did not return, as opposed to an invalid one.
@@ -57,21 +78,19 @@ func (s *sinkIndex) survey(ctx context.Context, now func() time.Time) (inventory
 	if err != nil {
 		return inventory{}, fmt.Errorf("cannot list: %w", err)
 	}
-	there := map[string]bool{}
-	for _, o := range objects {
-		there[o.Name] = true
-	}
-	v := inventory{foreign: map[string]int{}}
+	there := ContentsOf(objects)
+	v := inventory{foreign: map[string]int{}, contents: there, staleNotes: there.staleNotes(s.name)}
 	for _, o := range objects {
 		archive := strings.TrimSuffix(strings.TrimSuffix(o.Name, rehearsalSuffix), manifestSuffix)
 		at, named := takenAt(s.name, archive)
 		switch {
 		case !named:
 		case archive != o.Name:
-			if !there[archive] && s.wrote(ctx, archive, there[archive+manifestSuffix]) {
+			if !there.has(archive) && s.wrote(ctx, archive, there.has(archive+manifestSuffix)) {
 				v.orphans = append(v.orphans, o.Name)
+				v.lost = append(v.lost, at)
 			}
-		case there[archive+manifestSuffix]:
+		case there.has(archive + manifestSuffix):
 			m, err := s.manifest(ctx, archive)
 			switch {
 			case err != nil:
@@ -80,13 +99,19 @@ func (s *sinkIndex) survey(ctx context.Context, now func() time.Time) (inventory
 				v.unverified = append(v.unverified, fmt.Errorf("%s: its manifest contains no cluster id", archive))
 			case m.ClusterID != s.id:
 				v.foreign[m.ClusterID]++
+			case m.Lineage != s.lineage:
+				v.related = append(v.related, backup{Manifest: m, rehearsed: there.has(archive + rehearsalSuffix)})
+			case there.Reading(archive).Damaged:
+				v.lost = append(v.lost, at)
+				v.unverified = append(v.unverified, fmt.Errorf("%s: %w", archive, there.Reading(archive).Err()))
 			case m.Encrypted.Size != o.Size:
+				v.lost = append(v.lost, at)
 				v.unverified = append(v.unverified, fmt.Errorf("%s: is %d bytes, want %d according to its manifest", archive, o.Size, m.Encrypted.Size))
 			default:
 				misdated := !m.Taken.Truncate(time.Second).Equal(at) || inFuture(m.Taken, now()) || inFuture(m.Verified, now())
-				v.own = append(v.own, backup{m, there[archive+rehearsalSuffix], misdated})
+				v.own = append(v.own, backup{m, there.has(archive + rehearsalSuffix), misdated})
 			}
-		case namedBy(s.id, archive):
+		case s.named(archive):
 			v.unfinished = append(v.unfinished, archive)
 		default:
 			v.unverified = append(v.unverified, fmt.Errorf("%s: it has no manifest, and its name does not mark it as this cluster's", archive))
@@ -96,16 +121,17 @@ func (s *sinkIndex) survey(ctx context.Context, now func() time.Time) (inventory
 		}
 	}
 	arrange(v.own)
+	slices.SortFunc(v.related, func(a, b backup) int { return cmp.Or(b.Taken.Compare(a.Taken), cmp.Compare(b.Archive, a.Archive)) })
 	return v, nil
 }
 
 // wrote reports whether an archive that no longer exists belonged to this cluster.
 func (s *sinkIndex) wrote(ctx context.Context, archive string, hasManifest bool) bool {
 	if !hasManifest {
-		return namedBy(s.id, archive)
+		return s.named(archive)
 	}
 	m, err := s.manifest(ctx, archive)
-	return err == nil && s.id != "" && m.ClusterID == s.id
+	return err == nil && s.id != "" && m.ClusterID == s.id && m.Lineage == s.lineage
 }
 
 func (s *sinkIndex) manifest(ctx context.Context, archive string) (Manifest, error) {

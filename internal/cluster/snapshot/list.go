@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,6 +20,7 @@ type Listing struct {
 	Sink     string   `json:"sink"`
 	Archives []Listed `json:"archives"`
 	Error    string   `json:"error,omitempty"` // why the listing is incomplete
+	Contents Contents `json:"-"`
 }
 
 // Listed is an archive, with what is stored beside it.
@@ -29,7 +31,14 @@ type Listed struct {
 	Manifest  *Manifest  `json:"manifest,omitempty"`
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	Problem   string     `json:"problem,omitempty"`
+	// Reading is nil in the listing of a node of 0.5.0.
+	Reading *Reading `json:"reading,omitempty"`
+	// Vanished means that only the manifest is left. Only [ListLatest] returns such an archive.
+	Vanished bool `json:"vanished,omitempty"`
 }
+
+// ErrVanished means that a backup was written to a place, and is no longer there.
+var ErrVanished = errors.New("it has vanished")
 
 // ListDirectory lists a directory of this machine.
 func ListDirectory(ctx context.Context, directory string) Listing {
@@ -58,43 +67,52 @@ const listReaders = 8
 
 // List lists a sink, and reads its manifests.
 func List(ctx context.Context, s Sink) Listing {
-	return listOnly(ctx, s, func(Listed, map[string]bool) bool { return true })
+	return listOnly(ctx, s, func(a Listed, _ Contents) bool { return !a.Vanished })
 }
 
 // latestCount allows for damaged archives, and for those of another cluster with the same name.
 const latestCount = 8
 
-// ListLatest lists only the newest archives with a cluster's name and the newest rehearsed ones, so it takes few requests.
-func ListLatest(ctx context.Context, s Sink, cluster string) Listing {
-	seen := map[bool]int{}
-	return listOnly(ctx, s, func(a Listed, there map[string]bool) bool {
-		if !IsNamedAfter(cluster, a.Name) || !there[a.Name+manifestSuffix] {
+// ListLatest lists only the newest archives with a cluster's name and the newest rehearsed ones, so it takes few requests. It
+// counts the archives of each [Owner] apart, so that those of a busy copy cannot hide them.
+func ListLatest(ctx context.Context, s Sink, cluster string, owners ...string) Listing {
+	type kind struct {
+		owner       int
+		isRehearsed bool
+	}
+	seen := map[kind]int{}
+	return listOnly(ctx, s, func(a Listed, there Contents) bool {
+		if !IsNamedAfter(cluster, a.Name) || !there.has(a.Name+manifestSuffix) {
 			return false
 		}
-		isRehearsed := there[a.Name+rehearsalSuffix]
+		hasNamed := func(owner string) bool { return namedBy(owner, a.Name) }
+		k := kind{slices.IndexFunc(owners, hasNamed), there.has(a.Name + rehearsalSuffix)}
 		if !inFuture(a.Taken, time.Now()) {
-			seen[isRehearsed]++
+			seen[k]++
 		}
-		return seen[isRehearsed] <= latestCount
+		return seen[k] <= latestCount
 	})
 }
 
-// listOnly calls wanted for each archive, the newest first, with the names of all objects.
-func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[string]bool) bool) Listing {
+// listOnly calls wanted for each archive, the newest first, also for one that has vanished.
+func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there Contents) bool) Listing {
 	objects, err := s.List(ctx)
 	if err != nil {
 		return unlisted(s.Name(), err)
 	}
-	l := Listing{Sink: s.Name(), Archives: []Listed{}}
-	there := map[string]bool{}
+	there := ContentsOf(objects)
+	l := Listing{Sink: s.Name(), Archives: []Listed{}, Contents: there}
 	for _, o := range objects {
-		there[o.Name] = true
-		parts := nameForm().FindStringSubmatch(o.Name)
+		archive, isManifest := strings.CutSuffix(o.Name, manifestSuffix)
+		if isManifest && there.has(archive) {
+			continue
+		}
+		parts := nameForm().FindStringSubmatch(archive)
 		if parts == nil {
 			continue
 		}
-		if taken, valid := takenAt(parts[1], o.Name); valid {
-			l.Archives = append(l.Archives, Listed{Name: o.Name, Taken: taken, Bytes: o.Size})
+		if taken, valid := takenAt(parts[1], archive); valid {
+			l.Archives = append(l.Archives, Listed{Name: archive, Taken: taken, Bytes: there.objects[archive].Size, Vanished: isManifest})
 		}
 	}
 	slices.SortStableFunc(l.Archives, func(a, b Listed) int { return b.Taken.Compare(a.Taken) })
@@ -108,7 +126,8 @@ func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[strin
 			if err != nil {
 				l.Archives[i].Problem = hints.Render(err)
 			}
-			if errors.Is(err, errUnread) {
+			hasJustExpired := l.Archives[i].Vanished && errors.Is(err, ErrNotFound)
+			if errors.Is(err, errUnread) && !hasJustExpired {
 				return err
 			}
 			return nil
@@ -121,8 +140,8 @@ func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[strin
 }
 
 // describe reads the manifest and the rehearsal. It returns what is wrong with the archive or with them.
-func (a *Listed) describe(ctx context.Context, s Sink, there map[string]bool) error {
-	if !there[a.Name+manifestSuffix] {
+func (a *Listed) describe(ctx context.Context, s Sink, there Contents) error {
+	if !there.has(a.Name + manifestSuffix) {
 		return errors.New("unverified: it has no manifest")
 	}
 	m, err := newShelf(s, "", "").manifest(ctx, a.Name)
@@ -130,10 +149,20 @@ func (a *Listed) describe(ctx context.Context, s Sink, there map[string]bool) er
 		return err
 	}
 	a.Manifest = &m
+	if a.Vanished {
+		return ErrVanished
+	}
+	a.Reading = new(there.Reading(a.Name))
+	if IsStore(s.Name()) { // A folder may contain copies, which the node has never seen.
+		a.Reading = new(there.readingOfWritten(m))
+	}
+	if a.Reading.Damaged {
+		return fmt.Errorf("damaged: a reading on %s has found other bytes than its manifest describes", a.Reading.At.Format(time.DateOnly))
+	}
 	if m.Encrypted.Size != a.Bytes {
 		return fmt.Errorf("damaged: it is %d bytes, and its manifest states %d", a.Bytes, m.Encrypted.Size)
 	}
-	if !there[a.Name+rehearsalSuffix] {
+	if !there.has(a.Name + rehearsalSuffix) {
 		return nil
 	}
 	content, err := get(ctx, s, a.Name+rehearsalSuffix)

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -25,19 +26,20 @@ const Schema = "strongroom.snapshot/v1"
 
 // Manifest is stored beside an archive. It is written last, so an archive without one was never verified and does not count as a backup.
 type Manifest struct {
-	Schema      string    `json:"schema"`
-	Archive     string    `json:"archive"`
-	Taken       time.Time `json:"taken"`
-	Verified    time.Time `json:"verified"` // when it was read back from the sink
-	ClusterName string    `json:"cluster_name"`
-	ClusterID   string    `json:"cluster_id"`
-	NodeID      string    `json:"node_id"`
-	Server      string    `json:"server"` // "vault", "openbao"
-	Version     string    `json:"version"`
-	Content     Content   `json:"content"`
-	Snapshot    Sum       `json:"snapshot"`   // of the archive as received from the server
-	Encrypted   Sum       `json:"encrypted"`  // of the encrypted archive in the sink
-	Recipients  []string  `json:"recipients"` // Fingerprint of each age recipient
+	Schema      string     `json:"schema"`
+	Archive     string     `json:"archive"`
+	Taken       time.Time  `json:"taken"`
+	Verified    time.Time  `json:"verified"` // when it was read back from the sink
+	ClusterName string     `json:"cluster_name"`
+	ClusterID   string     `json:"cluster_id"`
+	Lineage     lineage.ID `json:"lineage,omitempty"` // tells the clusters with that id apart
+	NodeID      string     `json:"node_id"`
+	Server      string     `json:"server"` // "vault", "openbao"
+	Version     string     `json:"version"`
+	Content     Content    `json:"content"`
+	Snapshot    Sum        `json:"snapshot"`   // of the archive as received from the server
+	Encrypted   Sum        `json:"encrypted"`  // of the encrypted archive in the sink
+	Recipients  []string   `json:"recipients"` // Fingerprint of each age recipient
 	// Keys identifies the shares that the data requires. It is zero in an old manifest.
 	Keys raftdata.Keys `json:"key_shares,omitzero"`
 	// Escrow lets the admins of a directory open the archive although the copy with their new keys is lost.
@@ -86,23 +88,26 @@ var (
 	usedSerials atomic.Uint32
 )
 
+// Owner returns the text from which a cluster derives the [mark] of its archives.
+func Owner(clusterID string, l lineage.ID) string { return clusterID + string(l) }
+
 // name returns the name of a new archive: cluster, time, the four digits of a serial number, and the four digits of [mark].
-func name(cluster, clusterID string, at time.Time) string {
+func name(cluster, owner string, at time.Time) string {
 	serial := uint16(firstSerial + usedSerials.Add(1))
 	stem := fmt.Sprintf("%s.%s.%04x", cluster, at.UTC().Format(stampForm), serial)
-	return stem + mark(clusterID, stem)
+	return stem + mark(owner, stem)
 }
 
 // mark returns the end of a name. Its digits show which cluster wrote an archive that has no manifest. Those of an old archive are random.
-func mark(clusterID, stem string) string {
-	sum := sha256.Sum256([]byte(clusterID + " " + stem))
+func mark(owner, stem string) string {
+	sum := sha256.Sum256([]byte(owner + " " + stem))
 	return hex.EncodeToString(sum[:2]) + archiveSuffix
 }
 
 // namedBy reports whether the name of an archive carries the mark of a cluster.
-func namedBy(clusterID, archive string) bool {
+func namedBy(owner, archive string) bool {
 	stem := archive[:max(0, len(archive)-len("0000"+archiveSuffix))]
-	return clusterID != "" && archive == stem+mark(clusterID, stem)
+	return owner != "" && archive == stem+mark(owner, stem)
 }
 
 var nameForm = sync.OnceValue(func() *regexp.Regexp {

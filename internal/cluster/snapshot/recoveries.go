@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // Recoveries are the copies of the record of recoveries that lie beside a cluster's backups. They tell a returning member
@@ -19,8 +20,16 @@ import (
 // Each version of the record is an object of its own, named after its content. So concurrent writers lose nothing, and a
 // store may forbid overwriting.
 type Recoveries struct {
-	Cluster string // its name
-	Sinks   []Sink // Only those that the nodes share are used.
+	Cluster string     // its name
+	Lineage lineage.ID // A copy may have the same addresses in another network, so each lineage has its own record.
+	Sinks   []Sink     // Only those that the nodes share are used.
+}
+
+func (r Recoveries) prefix() string {
+	if r.Lineage == lineage.Unnamed {
+		return r.Cluster + ".recoveries."
+	}
+	return r.Cluster + ".recoveries." + string(r.Lineage) + "."
 }
 
 // Publish stores a record in each bucket that lacks it.
@@ -33,7 +42,7 @@ func (r Recoveries) Publish(ctx context.Context, record leftout.Record) error {
 		return err
 	}
 	digest := sha256.Sum256(content)
-	name := fmt.Sprintf("%s.recoveries.%x.json", r.Cluster, digest[:8])
+	name := fmt.Sprintf("%s%x.json", r.prefix(), digest[:8])
 	return r.eachBucket(ctx, func(bucket Sink, names []string) error {
 		if slices.Contains(names, name) {
 			return nil
@@ -96,7 +105,7 @@ func (r Recoveries) copiesIn(ctx context.Context, bucket Sink) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
-	form := regexp.MustCompile(`^` + regexp.QuoteMeta(r.Cluster) + `\.recoveries\.[0-9a-f]{16}\.json$`)
+	form := regexp.MustCompile(`^` + regexp.QuoteMeta(r.prefix()) + `[0-9a-f]{16}\.json$`)
 	var names []string
 	for _, object := range objects {
 		if form.MatchString(object.Name) {

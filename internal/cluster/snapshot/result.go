@@ -1,6 +1,10 @@
 package snapshot
 
-import "time"
+import (
+	"time"
+
+	"github.com/strongroom/strongroom/internal/node/lineage"
+)
 
 // Result is the result of a run. The agent exports it as metrics.
 type Result struct {
@@ -11,8 +15,9 @@ type Result struct {
 	Error   string       `json:"error,omitempty"`   // why the run failed before it reached a sink
 	Hint    string       `json:"hint,omitempty"`    // for Error
 	Sinks   []SinkResult `json:"sinks,omitempty"`
-	// ClusterID is empty unless this is the active node.
-	ClusterID string `json:"cluster_id,omitempty"`
+	// ClusterID and Lineage are empty unless this is the active node.
+	ClusterID string     `json:"cluster_id,omitempty"`
+	Lineage   lineage.ID `json:"lineage,omitempty"`
 }
 
 // SinkResult describes the newest verified archive in one sink.

@@ -36,6 +36,19 @@ func ReadResult(path string) (*Result, error) {
 	return &r, nil
 }
 
+// LastTaken returns [Options.LastTaken] from the result file.
+func LastTaken(path string) map[string]time.Time {
+	r, _ := ReadResult(path) // The agent logs the error.
+	if r == nil {
+		return nil
+	}
+	taken := map[string]time.Time{}
+	for _, s := range r.Sinks {
+		taken[s.Sink] = s.Taken
+	}
+	return taken
+}
+
 // WriteResult writes the result file. Where the run has learnt nothing about a sink, because this is not the active node, its server does not
 // respond, or the sink cannot be listed, the file keeps what the previous run knew, so that the backup is seen to grow old. It does not keep a
 // date in the future.

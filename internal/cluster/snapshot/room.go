@@ -38,9 +38,9 @@ func (u sparingUpload) Write(p []byte) (int, error) {
 }
 
 // makeRoom deletes the oldest backups beyond [Retention.Least] until an archive of twice the last size would fit. It
-// returns the number of deleted files.
+// returns the number of deleted files. Another lineage on a node's own disk is one that this machine has left, so it goes first.
 func (t *Taker) makeRoom(ctx context.Context, d nodeDirectory, v inventory) (removed int) {
-	counted := v.counted()
+	counted := slices.Concat(v.counted(), v.related)
 	protected := min(len(counted), max(t.Retention.Least, 1))
 	for _, b := range slices.Backward(counted[protected:]) {
 		if d.spare(d.Directory) >= 2*counted[0].Encrypted.Size {

@@ -21,6 +21,7 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.SourceState
 	defer stop()
 	result := SinkResult{Sink: sink.Name()}
 	s := newShelf(sink, r.ClusterName, standing.ClusterID)
+	s.lineage = r.Lineage
 	v, unlisted := s.survey(ctx, r.Now)
 	if counted := v.counted(); len(counted) > 0 {
 		result.setArchive(counted[0].Manifest)
@@ -40,7 +41,15 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.SourceState
 	// A snapshot is also due if the sink cannot be listed: it may still accept an archive.
 	// After a change of the seal, the latest archive needs a key that is about to be given up.
 	resealed := result.Seal != "" && standing.Seal != "" && result.Seal != standing.Seal
-	if !now && !resealed && !v.due(r.Now(), r.Every) {
+	isDue := now || resealed || v.due(r.Now(), r.Every)
+	if !isDue {
+		if lost := r.checkLatest(ctx, s, v); lost != nil {
+			isDue = true
+			result.Warning = lost.Error()
+			r.Log.Warn("taking a backup early", "sink", sink.Name(), "reason", lost)
+		}
+	}
+	if !isDue {
 		r.arrive(nil)
 	} else {
 		if makesRoom && keepAll == nil {
@@ -216,7 +225,7 @@ func readBack(ctx context.Context, s Sink, m Manifest) error {
 		return fmt.Errorf("cannot read the backup back: %w", err)
 	}
 	if back.sum() != m.Encrypted {
-		return errors.New("the backup read back differs from the one written")
+		return damage("the backup read back differs from the one written")
 	}
 	return nil
 }

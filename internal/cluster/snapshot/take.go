@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -33,11 +34,14 @@ type Options struct {
 	Every       time.Duration
 	Retention   Retention
 	ClusterName string
+	Lineage     lineage.ID
 	NodeID      string
 	Server      string            // "vault", "openbao"
 	Audit       auditdevice.Table // that the server declares
 	Now         func() time.Time
 	Log         *slog.Logger
+	// LastTaken has the date of the latest backup that an earlier run has seen in each sink. It may be nil.
+	LastTaken map[string]time.Time
 	// Progress receives the result so far whenever a sink is done, since another one may take hours. It may be nil.
 	Progress func(Result)
 	// Tear says whether a rekey was torn. It may be nil.
@@ -77,6 +81,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 	}
 	r.result.Active = true
 	r.result.ClusterID = standing.ClusterID
+	r.result.Lineage = t.Lineage
 	for _, s := range t.Sinks {
 		r.result.Sinks = append(r.result.Sinks, SinkResult{Sink: s.Name(), pending: true})
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/operate/rehearse"
 )
 
 // Archive returns the path of a backup that a user has named by its path, by its folder, or by its name in [CopiesDir].
@@ -22,7 +21,10 @@ func Archive(dir clusterdir.Directory, name string) (string, error) {
 	if err != nil && isBareName {
 		path = dir.Path(CopiesDir + "/" + name)
 	}
-	path, err = rehearse.FindArchive(path)
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() {
+		path, err = NewestIn(dir, path)
+	}
 	if err != nil {
 		return "", hints.With(err, dir.Command("snapshot fetch")+" copies the cluster's backups to this computer")
 	}

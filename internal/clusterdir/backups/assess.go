@@ -41,6 +41,8 @@ type Assessment struct {
 	State
 	Copy *Copy // nil: there is none
 	Gaps []Gap
+	// Latest is the newest backup of the cluster, or of one that was restored from it. Nobody has checked it. It may be nil.
+	Latest *Copy
 }
 
 // assessor draws the conclusions from a search, for status and for up.
@@ -62,12 +64,16 @@ func Assess(ctx context.Context, r *clusterdir.Run, v clusterdir.View, proofs *s
 func assess(s *search, proofs *shares.State) *assessor {
 	a := &assessor{search: s}
 	a.Copy = s.newest
+	a.Latest = s.newestOfSuccessors()
+	a.checkRecordedLineage()
 	a.checkSchedule()
 	a.checkCopy()
 	a.checkPlace()
 	a.checkRejected()
 	a.checkSeal()
 	if a.Copy != nil {
+		a.checkRead()
+		a.checkVanishedHere()
 		a.checkUnsealing(proofs)
 		a.checkNextBackup()
 	}
@@ -148,6 +154,9 @@ func (a *assessor) checkRejected() {
 	case errors.Is(a.rejected, snapshot.ErrOtherKey):
 		a.lacks(BackupKeyGap, clusterdir.BackupKey+" does not open the newest backup")
 		a.askForBackup(fmt.Sprintf("%v. If %s is outdated, get the latest version from version control.", hints.Render(a.rejected), a.run.Dir.Path(clusterdir.BackupKey)))
+	case errors.Is(a.rejected, snapshot.ErrVanished):
+		a.lacks(BackupGap, "the newest backup has vanished")
+		a.askForBackup("Find out who has deleted a backup: " + hints.Render(a.rejected) + ".")
 	case a.rejected != nil:
 		a.lacks(BackupGap, "the newest backup is damaged or unreadable")
 		a.askForBackup(hints.Render(a.rejected) + ".")

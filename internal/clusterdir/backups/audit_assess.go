@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
@@ -40,6 +41,7 @@ type auditAssessor struct {
 	keepers []clusterdir.Node
 	streams clusterdir.AuditStreams
 	since   time.Time
+	family  *lineage.Family
 }
 
 // AssessAudit changes nothing, and needs no private key.
@@ -48,7 +50,7 @@ func AssessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Aud
 	if err != nil {
 		return AuditState{}, err
 	}
-	a := &auditAssessor{run: r, view: v}
+	a := &auditAssessor{run: r, view: v, family: record.FamilyIn(v)}
 	a.streams = slices.DeleteFunc(record.Audit, func(s clusterdir.AuditStream) bool { return s.Former })
 	a.keepers = v.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Audit != nil && !n.IsLocked() })
 	a.Kept = len(a.keepers) > 0 || len(a.streams) > 0
@@ -114,6 +116,7 @@ func (a *auditAssessor) checkPieces(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	local = a.withoutCopies(local)
 	for _, l := range local {
 		chains.Add(l.Piece)
 	}
@@ -144,10 +147,24 @@ func (a *auditAssessor) addPieces(ctx context.Context, store auditfetch.Source, 
 	ctx, cancel := context.WithTimeout(ctx, 3*listTime)
 	defer cancel()
 	pieces, err := auditfetch.ListSince(ctx, store, a.since)
-	for _, l := range pieces {
+	for _, l := range a.withoutCopies(pieces) {
 		chains.Add(l.Piece)
 	}
 	return err
+}
+
+// withoutCopies drops the pieces of other clusters that were restored from the same backups.
+func (a *auditAssessor) withoutCopies(pieces []audittrail.Listed) []audittrail.Listed {
+	known := map[string]bool{}
+	for _, s := range a.streams {
+		known[s.Head.Stream] = true
+	}
+	for _, n := range a.keepers {
+		for _, head := range n.Status.Audit.Heads {
+			known[head.Stream] = true
+		}
+	}
+	return slices.DeleteFunc(pieces, func(l audittrail.Listed) bool { return !known[l.Piece.Stream] && a.family.Excludes(l.Piece.Lineage) })
 }
 
 func (a *auditAssessor) hasSavedHere() bool {

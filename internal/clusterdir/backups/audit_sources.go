@@ -36,6 +36,7 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	if !record.Teardown.Finished {
 		v, err = r.Observe(ctx)
 	}
+	s.Family = record.FamilyIn(v)
 	shouldHaveNodes := record.ClusterID != "" && !record.Teardown.Finished
 	if len(v.Nodes) == 0 && (shouldHaveNodes || err != nil) {
 		addUnlocated(&s, record.Audit, r.Provider.Cluster().Size, cmp.Or(err, errors.New("no machine is running")))

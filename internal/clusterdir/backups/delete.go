@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // UsersStores returns the object stores that people have named in the inventory. The bucket of a cloud is the platform's.
@@ -27,6 +28,8 @@ func UsersStores(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, e
 
 // Delete deletes the cluster's archives in [CopiesDir] and in [UsersStores]. It returns the places that still have archives
 // with the cluster's name, because they have refused the deletion or because those are another cluster's.
+//
+// A copy for tests has the same ancestors as the cluster itself, so their archives go only from a folder of this directory alone.
 func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error) {
 	record, err := r.Dir.Record()
 	if err != nil {
@@ -39,7 +42,20 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 	// The copies go last, so that nothing is lost here while a store cannot be reached.
 	replaced := snapshot.File{Directory: r.Dir.Path(CopiesDir + "/" + snapshot.ReplacedFolder)}
 	for _, place := range append(places, replaced, snapshot.File{Directory: r.Dir.Path(CopiesDir)}) {
-		isEmptied, err := deleteIn(ctx, place, r.Provider.Cluster().Name, record.ClusterID)
+		isSharedFolder := !snapshot.IsStore(place.Name()) && r.Dir.SharedBackups() != ""
+		if isSharedFolder && record.ClusterID == "" {
+			remaining = append(remaining, place.Name())
+			continue
+		}
+		deleted := lineage.Of(record.Lineage)
+		if !snapshot.IsStore(place.Name()) && !isSharedFolder {
+			deleted.Ancestors = record.Ancestors
+		}
+		mayBeCopy := isSharedFolder && len(record.Ancestors) > 0
+		if place == replaced && !mayBeCopy { // A roll-back does not know the lineage of the state that it saves.
+			deleted.Own = lineage.Unnamed
+		}
+		isEmptied, err := deleteIn(ctx, place, r.Provider.Cluster().Name, record.ClusterID, deleted)
 		if err != nil {
 			return nil, fmt.Errorf("delete the backups in %s: %w", place.Name(), err)
 		}
@@ -51,7 +67,7 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 }
 
 // deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.
-func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (isEmptied bool, _ error) {
+func deleteIn(ctx context.Context, place objectstore.Store, name, id string, deleted *lineage.Family) (isEmptied bool, _ error) {
 	objects, err := place.List(ctx)
 	if err != nil {
 		return false, err
@@ -66,7 +82,7 @@ func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (is
 		if !snapshot.IsNamedAfter(name, a.Name) {
 			continue
 		}
-		hasID := id != "" && a.Manifest != nil && a.Manifest.ClusterID == id
+		hasID := id != "" && a.Manifest != nil && a.Manifest.ClusterID == id && deleted.Contains(a.Manifest.Lineage)
 		if !hasID && !goesByName {
 			isEmptied = false
 			continue
@@ -81,12 +97,12 @@ func deleteIn(ctx context.Context, place objectstore.Store, name, id string) (is
 	if id == "" {
 		return isEmptied, nil
 	}
-	return isEmptied, deleteOrphans(ctx, place, name, id)
+	return isEmptied, deleteOrphans(ctx, place, name, id, deleted.Own)
 }
 
 // deleteOrphans finishes the deletions that an earlier run has begun.
-func deleteOrphans(ctx context.Context, place objectstore.Store, name, id string) error {
-	orphans, err := snapshot.Orphans(ctx, place, name, id)
+func deleteOrphans(ctx context.Context, place objectstore.Store, name, id string, own lineage.ID) error {
+	orphans, err := snapshot.Orphans(ctx, place, name, id, own)
 	if err != nil {
 		return err
 	}

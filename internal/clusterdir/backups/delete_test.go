@@ -11,9 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -51,7 +55,7 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	}
 	expect := func(place objectstore.Store, id string, wantEmptied bool, wantDays string) {
 		t.Helper()
-		isEmptied := must.Get(deleteIn(t.Context(), place, "prod", id))
+		isEmptied := must.Get(deleteIn(t.Context(), place, "prod", id, lineage.Of(lineage.Unnamed)))
 		var days string // of each file
 		for _, o := range must.Get(store.List(t.Context())) {
 			days += o.Name[len("prod.2026010"):][:1]
@@ -62,7 +66,7 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	}
 	expect(store, "", false, "11223344")
 	expect(failingStore{store, http.StatusForbidden}, "own", false, "11223344")
-	if _, err := deleteIn(t.Context(), failingStore{store, http.StatusServiceUnavailable}, "prod", "own"); err == nil {
+	if _, err := deleteIn(t.Context(), failingStore{store, http.StatusServiceUnavailable}, "prod", "own", lineage.Of(lineage.Unnamed)); err == nil {
 		t.Error("an outage of the store counts as a refusal")
 	}
 	must.NoError(t, store.Remove(t.Context(), "prod.20260101T000000Z.00000000.snap.age")) // an interrupted run
@@ -70,4 +74,17 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 	must.NoError(t, store.Remove(t.Context(), "prod.20260103T000000Z.00000000.snap.age"))
 	expect(store, "own", false, "22344")
 	expect(store.File, "", true, "344")
+}
+
+func TestCopyDeletesOnlyItsOwnBackups(t *testing.T) {
+	const ofCopy = "20270101T000000Z-0000000c"
+	store := retainingStore{snapshot.File{Directory: t.TempDir()}}
+	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	original := snapshottest.Backup{Recipient: recipient}.Write(t, store.Directory)
+	snapshottest.Backup{Recipient: recipient, Lineage: ofCopy}.Write(t, store.Directory)
+	isEmptied := must.Get(deleteIn(t.Context(), store, "prod", "id", lineage.Of(ofCopy)))
+	left := must.Get(store.List(t.Context()))
+	if isEmptied || len(left) != 2 || left[0].Name != original.Archive {
+		t.Errorf("emptied: %v, and these are left: %v", isEmptied, left)
+	}
 }

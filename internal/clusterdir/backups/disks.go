@@ -34,8 +34,8 @@ func copyFromDisks(ctx context.Context, r *clusterdir.Run, v clusterdir.View, do
 	if err != nil {
 		return err
 	}
-	offers, unlisted := state.offers(ctx, clusterdir.View{Nodes: keepers})
-	offers = offers.Select(func(o backupfetch.ArchiveRef) bool { return !o.InStore })
+	offers, unlisted := backupfetch.OnNodes(ctx, clusterdir.Clients(keepers))
+	offers = offers.Select(func(o backupfetch.ArchiveRef) bool { return !o.InStore && state.hasID(o.ClusterID) })
 	var fetched []backupfetch.Copy
 	if len(offers) > 0 {
 		fetched, err = offers.Fetch(ctx, r.Dir.Path(CopiesDir))

@@ -154,7 +154,7 @@ func Rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View, o rehea
 	if err := rehearse.Save(ctx, o.Archive, result); err != nil {
 		return result, errors.Join(failure, err)
 	}
-	if state.isOwn(manifest.ClusterID) {
+	if state.isOwn(manifest) {
 		warn(r, backupfetch.Report(ctx, answering(v), filepath.Dir(o.Archive), manifest))
 	}
 	return result, failure

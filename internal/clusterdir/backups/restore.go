@@ -88,7 +88,7 @@ func (s *restorer) chooseArchive(v clusterdir.View) error {
 		s.path = filepath.Join(s.path, s.progress.Archive)
 	default:
 		s.choseNewest = true
-		s.path, err = snapshot.Newest(s.path)
+		s.path, err = NewestIn(s.Dir, s.path)
 	}
 	if err != nil {
 		return hints.With(fmt.Errorf("--restore: %w", err), whereFrom)
@@ -202,9 +202,14 @@ func (s *restorer) checkNewest(ctx context.Context) error {
 		warn(s.Run, fmt.Errorf("an object store may have newer backups, but cannot be asked: %w", err))
 	}
 	onDisks, _ := backupfetch.OnNodes(ctx, clusterdir.Clients(s.old.Select(KeepsBackups))) // A broken node must not prevent the restore.
-	newer := offers.With(onDisks).Select(func(o backupfetch.ArchiveRef) bool {
-		return o.ClusterID == s.manifest.ClusterID && snapshot.Supersedes(o.Taken, s.manifest.Taken)
-	})
+	offers = offers.With(onDisks).Select(func(o backupfetch.ArchiveRef) bool { return o.ClusterID == s.manifest.ClusterID })
+	if err := s.checkLineage(ctx, offers); err != nil {
+		return err
+	}
+	newer, err := s.preferredTo(offers)
+	if err != nil {
+		return err
+	}
 	if len(newer) == 0 {
 		return nil
 	}

@@ -3,35 +3,28 @@ package backups
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
-
-	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
-const (
-	// listTime is how long a store that this computer cannot reach may delay a command.
-	listTime = 10 * time.Second
-	readTime = 15 * time.Minute
-	// maxDownload is the size up to which an archive in a store is read to its end. A node has read each one back.
-	maxDownload = 16 << 20
-)
+// listTime is how long a store that this computer cannot reach may delay a command.
+const listTime = 10 * time.Second
 
-// Copy is an intact backup that would outlive the nodes.
+// Copy is a backup that would outlive the nodes.
 type Copy struct {
 	Archive string    `json:"archive"`
 	Place   string    `json:"place"`
 	Taken   time.Time `json:"taken"`
+	// Read is when somebody has last read all of it, and found it intact. It is zero if it has changed since.
+	Read time.Time `json:"read,omitzero"`
 	// Decrypted means that the directory's backup key was tried, which only an admin can do.
 	Decrypted bool `json:"decrypted"`
 
@@ -50,21 +43,22 @@ type search struct {
 	isApplied bool
 
 	local, stored backupfetch.Offers
-	unlisted      error // why a place could not be searched
-	unopened      error // why a stranger could not list the stores
-	newest        *Copy // nil: none is usable
-	rejected      error // why an archive that is newer than that cannot be used
+	related       backupfetch.Offers // of all lineages with the cluster's id
+	unlisted      error              // why a place could not be searched
+	unopened      error              // why a stranger could not list the stores
+	newest        *Copy              // nil: none is usable
+	rejected      error              // why an archive that is newer than that cannot be used
+	vanishedHere  backupfetch.Offers // the newer archives of which [CopiesDir] has only the manifests
 }
 
-// searchCopies writes nothing, and asks a node only about a store that this computer cannot list.
+// searchCopies writes only the note of a reading into a store, and asks a node only about a store that this computer cannot list.
 func searchCopies(ctx context.Context, r *clusterdir.Run, v clusterdir.View, state observedState) *search {
 	s := &search{run: r, view: v, state: state}
 	s.readBlock(ctx)
 
-	local, unlistedHere := backupfetch.LatestIn(ctx, r.Provider.Cluster().Name, snapshot.File{Directory: r.Dir.Path(CopiesDir)})
+	local, unlistedHere := backupfetch.LatestIn(ctx, r.Provider.Cluster().Name, s.owners(), snapshot.File{Directory: r.Dir.Path(CopiesDir)})
 	stored, unlistedThere := s.listStores(ctx)
-	s.local = local.Select(s.isOwn)
-	s.stored = stored.Select(s.isOwn)
+	s.selectOwn(local, stored)
 	s.unlisted = errors.Join(unlistedHere, unlistedThere)
 	s.chooseNewest(ctx)
 	return s
@@ -80,14 +74,6 @@ func (s *search) readBlock(ctx context.Context) {
 		content, _ = stores.NodeConfig(ctx, s.run)
 	}
 	s.block, _ = node.ParseSnapshot("node.hcl", content)
-}
-
-// isOwn asks the nodes for the id if the directory has lost it, because an earlier cluster may have had the same name.
-func (s *search) isOwn(o backupfetch.ArchiveRef) bool {
-	if s.state.clusterID == "" && s.view.Serves() {
-		return o.ClusterID == s.state.taken.ClusterID
-	}
-	return s.state.isOwn(o.ClusterID)
 }
 
 func (s *search) hasStore() bool {
@@ -136,47 +122,7 @@ func (s *search) listDirectly(ctx context.Context) (backupfetch.Offers, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
-	return backupfetch.LatestIn(ctx, s.run.Provider.Cluster().Name, all...)
-}
-
-func (s *search) chooseNewest(ctx context.Context) {
-	var identities []age.Identity
-	if s.run.IsAdmin() {
-		identities, _ = credentials.ReadIdentities(s.run, clusterdir.BackupKey) // status checks all key files.
-	}
-	for _, o := range s.local.With(s.stored) {
-		if !o.InStore {
-			o.Place = s.run.Dir.Path(CopiesDir)
-		}
-		required, err := s.inspect(ctx, o, identities)
-		if err == nil {
-			s.newest = &Copy{Archive: o.Archive, Place: o.Place, Taken: o.Taken, Decrypted: len(identities) > 0, manifest: o.Manifest, required: required}
-			return
-		}
-		if s.rejected == nil {
-			s.rejected = fmt.Errorf("%s in %s cannot be used: %w", o.Archive, o.Place, err)
-		}
-	}
-}
-
-// inspect returns which shares an archive requires, if it is intact and encrypted to the directory's key.
-func (s *search) inspect(ctx context.Context, o backupfetch.ArchiveRef, identities []age.Identity) (raftdata.Keys, error) {
-	hasKey := len(identities) > 0
-	switch {
-	case o.Bytes != o.Encrypted.Size:
-		return o.Keys, fmt.Errorf("it is %d bytes, and its manifest states %d", o.Bytes, o.Encrypted.Size)
-	case !hasKey && len(s.publicKeys()) == 0:
-		return o.Keys, errors.New("the public half of the backup key is not known")
-	case !hasKey && !slices.ContainsFunc(s.publicKeys(), o.IsEncryptedTo):
-		return o.Keys, snapshot.ErrOtherKey
-	case !hasKey && o.InStore: // Only an admin may download it.
-		return o.Keys, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, readTime)
-	defer cancel()
-	archive := o.Open(ctx)
-	defer archive.Close()
-	return o.Inspect(archive, identities, !o.InStore || o.Bytes <= maxDownload)
+	return backupfetch.LatestIn(ctx, s.run.Provider.Cluster().Name, s.owners(), all...)
 }
 
 // publicKeys returns the public halves of the backup key.

@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
-// InStores lists the cluster's archives in its object stores, without any node. With an error, it may still return some.
+// InStores lists the archives with the cluster's id in its object stores, of all lineages, and asks no node.
+// With an error, it may still return some.
 func InStores(ctx context.Context, r *clusterdir.Run) (backupfetch.Offers, error) {
 	blocks, err := stores.Blocks(ctx, r)
 	if err != nil {
@@ -26,7 +27,7 @@ func InStores(ctx context.Context, r *clusterdir.Run) (backupfetch.Offers, error
 	}
 	offers, err := backupfetch.InStores(ctx, blocks, user)
 	own := offers.Select(func(o backupfetch.ArchiveRef) bool {
-		return o.ClusterName == r.Provider.Cluster().Name && state.isOwn(o.ClusterID)
+		return o.ClusterName == r.Provider.Cluster().Name && state.hasID(o.ClusterID)
 	})
 	if err == nil && len(own) == 0 && len(offers) > 0 {
 		return nil, hints.With(fmt.Errorf("%s has only backups of other clusters", offers[0].Place),

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
@@ -58,9 +59,11 @@ func GetState(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (State,
 
 // observedState is what all nodes know together.
 type observedState struct {
-	clusterID                 string // empty: the directory does not say
-	hasAutoSeal               bool
-	taken, fetched, rehearsed operator.BackupEvent
+	clusterID string // empty: the directory does not say
+	// recorded is what the directory says, and family follows the nodes that serve. Both may be nil.
+	recorded, family                  *lineage.Family
+	hasAutoSeal                       bool
+	taken, stored, fetched, rehearsed operator.BackupEvent
 	// settings are those of the active node, or of another one while its agent restarts. They are nil if no node
 	// reports backups.
 	settings *operator.BackupStatus
@@ -70,9 +73,14 @@ type observedState struct {
 func observe(r *clusterdir.Run, v clusterdir.View) (observedState, error) {
 	record, err := r.Dir.Record()
 	state := observedState{clusterID: record.ClusterID, hasAutoSeal: !r.Provider.Cluster().NeedsHolders}
+	state.recorded = record.Family()
+	state.family = record.FamilyIn(v)
 	for _, n := range v.Select(reportsBackups) {
 		reported := n.Status.Backups
-		state.merge(&state.taken, reported.Taken)
+		if state.hasLineage(reported.Lineage) {
+			state.merge(&state.taken, reported.Taken)
+			state.merge(&state.stored, reported.Stored)
+		}
 		state.merge(&state.fetched, reported.Fetched)
 		state.mergeRehearsal(reported.Rehearsed)
 		if n.IsActive() || state.settings == nil {
@@ -85,13 +93,22 @@ func observe(r *clusterdir.Run, v clusterdir.View) (observedState, error) {
 
 func reportsBackups(n clusterdir.Node) bool { return n.Answers() && n.Status.Backups != nil }
 
-func (state observedState) isOwn(clusterID string) bool {
+func (state observedState) hasID(clusterID string) bool {
 	return state.clusterID == "" || state.clusterID == clusterID
+}
+
+func (state observedState) hasLineage(id lineage.ID) bool {
+	return state.family == nil || state.family.Own == id
+}
+
+// isOwn reports whether the cluster itself has taken a backup, and neither an ancestor nor a copy.
+func (state observedState) isOwn(m snapshot.Manifest) bool {
+	return state.hasID(m.ClusterID) && state.hasLineage(m.Lineage)
 }
 
 // merge keeps the later event. One from the future counts only if there is no other.
 func (state observedState) merge(known *operator.BackupEvent, e operator.BackupEvent) {
-	if e.At.IsZero() || !state.isOwn(e.ClusterID) {
+	if e.At.IsZero() || !state.hasID(e.ClusterID) {
 		return
 	}
 	isCredible := snapshot.Supersedes(known.At, time.Time{})

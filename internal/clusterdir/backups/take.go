@@ -127,7 +127,7 @@ func answering(v clusterdir.View) []*nodeclient.Node {
 // offers returns the cluster's own archives.
 func (state observedState) offers(ctx context.Context, v clusterdir.View) (backupfetch.Offers, error) {
 	offers, err := backupfetch.OnNodes(ctx, answering(v))
-	return offers.Select(func(o backupfetch.ArchiveRef) bool { return state.isOwn(o.ClusterID) }), err
+	return offers.Select(func(o backupfetch.ArchiveRef) bool { return state.isOwn(o.Manifest) }), err
 }
 
 func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {

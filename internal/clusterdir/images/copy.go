@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
@@ -26,14 +25,17 @@ type Copy struct {
 	cluster string
 	// signer tells the directories apart that use one store and one cluster name.
 	signer string
-	sum    checksum
+	sum    snapshot.ImageSum
 	store  objectstore.Store
+	// These are from the listing of the store.
+	written  time.Time
+	contents snapshot.Contents
 }
 
 var nameForm = regexp.MustCompile(`^([\w.-]+)\.(\d+-[0-9a-z-]+)\.([0-9a-f]{64})\.([0-9a-f]{8})\.(\d{1,18})-([0-9a-f]{8})\.image\.tar\.zst$`)
 
 func (c Copy) name() string {
-	return fmt.Sprintf("%s.%s.%s.%s.%d-%08x.image.tar.zst", c.cluster, c.Image.Version, c.Image.RootHash, c.signer, c.sum.size, c.sum.crc)
+	return fmt.Sprintf("%s.%s.%s.%s.%s%s", c.cluster, c.Image.Version, c.Image.RootHash, c.signer, c.sum, snapshot.ImageSuffix)
 }
 
 // parseCopy reports false for other objects, and for a truncated archive.
@@ -44,7 +46,7 @@ func parseCopy(store objectstore.Store, o objectstore.Object) (Copy, bool) {
 	}
 	crc, _ := strconv.ParseUint(parts[6], 16, 32) // The pattern has checked it.
 	c := Copy{Image: clusterdir.Image{Version: parts[2], RootHash: parts[3]}, cluster: parts[1], signer: parts[4],
-		sum: checksum{size: o.Size, crc: uint32(crc)}, store: store}
+		sum: snapshot.ImageSum{Size: o.Size, CRC: uint32(crc)}, store: store, written: o.Modified}
 	return c, c.name() == o.Name
 }
 
@@ -59,35 +61,24 @@ func (c Copy) Place() string {
 // InStore reports whether the copy is in an object store.
 func (c Copy) InStore() bool { return snapshot.IsStore(c.store.Name()) }
 
-// checksum notices accidents, and is fast enough for every status. The statement protects against forgery.
-type checksum struct {
-	size int64
-	crc  uint32
-}
-
-func (s *checksum) Write(content []byte) (int, error) {
-	s.size += int64(len(content))
-	s.crc = crc32.Update(s.crc, crc32.IEEETable, content)
-	return len(content), nil
-}
-
-var errDamaged = errors.New("the archive is damaged")
-
 // check reads the whole archive.
 func (c Copy) check(ctx context.Context) error {
-	archive, err := c.store.Open(ctx, c.name())
-	if err != nil {
-		return err
+	return snapshot.ReadImage(ctx, c.store, c.name(), c.sum.Size)
+}
+
+func (c Copy) reading() snapshot.Reading { return c.contents.Reading(c.name()) }
+
+// checkIntact reads a copy in a store only if it is small, or if nobody has recently. The nodes do that daily.
+func (c Copy) checkIntact(ctx context.Context) error {
+	if !c.InStore() {
+		return c.check(ctx)
 	}
-	defer archive.Close()
-	var sum checksum
-	if _, err := io.Copy(&sum, io.LimitReader(archive, c.sum.size+1)); err != nil {
-		return err
+	if c.reading().Spares(c.sum.Size) {
+		return nil
 	}
-	if sum != c.sum {
-		return errDamaged
-	}
-	return nil
+	outcome := c.check(ctx)
+	c.contents.NoteIfNew(ctx, c.store, c.name(), c.reading(), outcome)
+	return outcome
 }
 
 // write stores the archive, and reads it back. A listed copy counts as evidence, so one that is damaged or has never been
@@ -97,7 +88,7 @@ func (c Copy) write(ctx context.Context, archive io.Reader, wasListed bool) erro
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyN(upload, archive, c.sum.size)
+	_, err = io.CopyN(upload, archive, c.sum.Size)
 	if err == nil {
 		err = upload.Commit()
 	}
@@ -107,8 +98,11 @@ func (c Copy) write(ctx context.Context, archive io.Reader, wasListed bool) erro
 	}
 	err = c.check(ctx)
 	wasNeverRead := err != nil && !wasListed
-	if wasNeverRead || errors.Is(err, errDamaged) {
+	if wasNeverRead || errors.Is(err, snapshot.ErrDamaged) {
 		return errors.Join(err, c.store.Remove(ctx, c.name()))
+	}
+	if err == nil && c.InStore() {
+		_ = snapshot.NoteWritten(ctx, c.store, c.name(), c.sum.Size) // Without the note, the next reader reads it again.
 	}
 	return err
 }

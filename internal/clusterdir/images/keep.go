@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -58,7 +60,7 @@ func (l *Listing) put(ctx context.Context, c Copy, store objectstore.Store, arch
 	c.store = store
 	l.run.Say(fmt.Sprintf("Keeping the image %s in %s, for repairs and restores.", c.Image.Version, c.Place()))
 	wasListed := slices.ContainsFunc(l.Copies, func(other Copy) bool { return other.Place() == c.Place() && other.name() == c.name() })
-	if err := c.write(ctx, io.NewSectionReader(archive, 0, c.sum.size), wasListed); err != nil {
+	if err := c.write(ctx, io.NewSectionReader(archive, 0, c.sum.Size), wasListed); err != nil {
 		return fmt.Errorf("write the image to %s: %w", c.Place(), err)
 	}
 	return nil
@@ -70,7 +72,8 @@ func RecordStored(dir clusterdir.Directory, i clusterdir.Image) error {
 	return dir.UpdateRecord(func(r *clusterdir.Record) { r.StoredImage = i })
 }
 
-// Prune deletes the obsolete images that this directory has kept. It leaves the folder of a restore alone.
+// Prune deletes the obsolete images that this directory has kept. It leaves the folder of a restore alone, and
+// the images of the cluster from which this one was restored.
 // ownRootHashes identify its images that have an earlier signing key.
 func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete func(clusterdir.Image) bool) {
 	signer, err := signerOf(l.run.Dir)
@@ -79,14 +82,38 @@ func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete 
 		isOwnImage := c.signer == signer || slices.Contains(ownRootHashes, c.Image.RootHash)
 		isOwn := isOwnImage && c.cluster == l.run.Provider.Cluster().Name
 		isInOwnPlace := c.InStore() || c.store.Name() == l.local().Name()
-		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) {
+		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) || l.mayServeAncestor(ctx, c) {
 			continue
 		}
 		err := c.store.Remove(ctx, c.name())
 		if err != nil && !errors.Is(err, objectstore.ErrRetained) {
 			l.warn(fmt.Errorf("delete the obsolete image %s in %s: %w", c.Image.Version, c.Place(), err))
 		}
+		if err == nil {
+			c.contents.Forget(ctx, c.store, c.name())
+		}
 	}
+}
+
+// keptAhead is by how much an image may be kept before the first backup that needs it.
+const keptAhead = 2 * 24 * time.Hour
+
+// mayServeAncestor reports whether a backup of an earlier lineage beside an image may need it. That lineage may still
+// run, if this cluster is only a copy.
+func (l *Listing) mayServeAncestor(ctx context.Context, c Copy) bool {
+	record, err := l.run.Dir.Record()
+	listing := snapshot.List(ctx, c.store)
+	if err != nil || listing.Error != "" {
+		return true
+	}
+	family := record.Family()
+	return slices.ContainsFunc(listing.Archives, func(a snapshot.Listed) bool {
+		if family == nil || a.Manifest == nil || a.Manifest.ClusterName != c.cluster {
+			return false
+		}
+		isAncestors := a.Manifest.Lineage != family.Own && !family.Excludes(a.Manifest.Lineage)
+		return isAncestors && c.written.Before(a.Taken.Add(keptAhead))
+	})
 }
 
 func signerOf(dir clusterdir.Directory) (string, error) {

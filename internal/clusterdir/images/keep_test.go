@@ -3,12 +3,19 @@ package images
 import (
 	"context"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -70,5 +77,54 @@ func TestPruneKnowsImagesOfAnEarlierKeyByTheirRootHash(t *testing.T) {
 	}
 	if leftAfter(v.image.RootHash) != 0 {
 		t.Error("the directory's own image was left")
+	}
+}
+
+func TestCopyLeavesTheImagesOfItsOriginal(t *testing.T) {
+	v := newImage(t, 16)
+	must.NoError(t, listingOf(t, v).Keep(t.Context(), v.image))
+	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	snapshottest.Backup{Recipient: recipient}.Write(t, v.dir.Path(clusterdir.BackupsDir))
+	leftBy := func(own lineage.ID) int {
+		must.NoError(t, v.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Lineage: own} }))
+		listingOf(t, v).Prune(t.Context(), nil, func(clusterdir.Image) bool { return true })
+		return len(listingOf(t, v).Copies)
+	}
+	if leftBy(lineage.New(time.Now())) != 1 {
+		t.Error("a copy has deleted the original's image")
+	}
+	if leftBy(lineage.Unnamed) != 0 {
+		t.Error("the original cannot delete its image")
+	}
+}
+
+type bucket struct{ snapshot.File }
+
+func (bucket) Name() string { return "s3:backups" }
+
+func TestDamagedImageInAStoreCountsAgainOnlyWhenItIsReplaced(t *testing.T) {
+	v := newImage(t, 16)
+	store := bucket{snapshot.File{Directory: t.TempDir()}}
+	list := func() *Listing {
+		l := listingOf(t, v)
+		l.add(t.Context(), store)
+		l.stores = append(l.stores, store)
+		return l
+	}
+	wanted := Wanted{Image: v.image}
+	must.NoError(t, list().Keep(t.Context(), v.image))
+	path := filepath.Join(store.Directory, list().Copies[0].name())
+	must.NoError(t, os.WriteFile(path, make([]byte, list().Copies[0].sum.Size), 0o600))
+	must.NoError(t, os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)))
+
+	if _, isKept := list().Kept(t.Context(), wanted); isKept {
+		t.Error("the damaged image counts")
+	}
+	if said := list().describeLack(wanted, nil); !strings.Contains(said, "it is damaged, as a reading on") {
+		t.Errorf("the damage is not remembered: %s", said)
+	}
+	must.NoError(t, list().Keep(t.Context(), v.image))
+	if _, isKept := list().Kept(t.Context(), wanted); !isKept {
+		t.Error("the new image does not count")
 	}
 }

@@ -28,6 +28,8 @@ type Listing struct {
 
 	run    *clusterdir.Run
 	stores []objectstore.Store // that were listed
+	// unusable is why [Listing.Kept] has passed over a copy in a store. It may be nil.
+	unusable error
 	// hasStore is also true if the store could not be listed.
 	hasStore bool
 }
@@ -82,8 +84,10 @@ func (l *Listing) add(ctx context.Context, store objectstore.Store) (isListed bo
 		l.Problem = errors.Join(l.Problem, fmt.Errorf("list %s: %w", store.Name(), err))
 		return false
 	}
+	contents := snapshot.ContentsOf(objects)
 	for _, o := range objects {
 		if c, isCopy := parseCopy(store, o); isCopy {
+			c.contents = contents
 			l.Copies = append(l.Copies, c)
 		}
 	}
@@ -101,10 +105,13 @@ func (w Wanted) Matches(i clusterdir.Image) bool {
 	return w.Accepts(i) && (w.OrSubstitute || i.RootHash == w.RootHash)
 }
 
-// Select returns the copies of the image itself, and then those of its substitutes.
+// Select returns the copies of the image itself, and then those of its substitutes. None is known to be damaged.
 func (l *Listing) Select(w Wanted) []Copy {
 	var originals, substitutes []Copy
 	for _, c := range l.Copies {
+		if c.reading().Damaged {
+			continue
+		}
 		if c.Image.RootHash == w.RootHash {
 			originals = append(originals, c)
 		} else if w.Matches(c.Image) {
@@ -114,13 +121,19 @@ func (l *Listing) Select(w Wanted) []Copy {
 	return append(originals, substitutes...)
 }
 
-// Kept returns a copy that lies where it belongs. A copy on this computer counts only if no object store can be listed. It
-// is read, whereas an object store is trusted to notice damage itself.
+// Kept returns an intact copy that lies where it belongs. A copy on this computer counts only if no object store can be listed.
 func (l *Listing) Kept(ctx context.Context, w Wanted) (Copy, bool) {
 	for _, c := range l.Select(w) {
 		belongsHere := len(l.stores) == 0 && c.store.Name() == l.local().Name()
-		if c.InStore() || (belongsHere && c.check(ctx) == nil) {
+		if !c.InStore() && !belongsHere {
+			continue
+		}
+		err := c.checkIntact(ctx)
+		if err == nil {
 			return c, true
+		}
+		if c.InStore() {
+			l.unusable = err
 		}
 	}
 	return Copy{}, false

@@ -18,7 +18,7 @@ func LaterKeys(r *clusterdir.Run, v clusterdir.View) (_ certificates.Escrow, fou
 		escrows = append(escrows, certificates.EscrowOf(n.Presented()...))
 	}
 	if r.Options.Restore != "" {
-		escrows = append(escrows, escrowOfArchive(r.Options.Restore))
+		escrows = append(escrows, escrowOfArchive(r.Dir, r.Options.Restore))
 	}
 	for _, e := range escrows {
 		if keys.Lacks(r, e) {
@@ -29,8 +29,9 @@ func LaterKeys(r *clusterdir.Run, v clusterdir.View) (_ certificates.Escrow, fou
 }
 
 // escrowOfArchive leaves it to the restore to report what cannot be read.
-func escrowOfArchive(path string) certificates.Escrow {
-	if newest, err := snapshot.Newest(path); err == nil {
+func escrowOfArchive(dir clusterdir.Directory, path string) certificates.Escrow {
+	record, _ := dir.Record()
+	if newest, err := snapshot.NewestOf(path, record.Family()); err == nil {
 		path = newest
 	}
 	content, _ := text.ReadFile(path + ".json")

@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
+
+// ReadTime is how long status reads a backup or an image in a store, if nobody else has recently.
+const ReadTime = 15 * time.Second
 
 // failFast waits only once in a run for a store that this computer cannot reach.
 type failFast struct {

@@ -11,12 +11,14 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // NodeIDPath is the node id, and MachinePath the identifiers of the machine that the data partition was made on ([cloud.MachineID.Names]).
@@ -66,12 +68,15 @@ func (s nodeIDFiles) create(machine cloud.MachineID) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// The machine first, so that it is recorded for every id.
+	// The machine and the lineage first, so that they are recorded for every id.
 	if names := machine.Names(); len(names) > 0 {
 		record := []byte(strings.Join(names, "\n") + "\n")
 		if err := atomicfile.WriteFile(filepath.Join(s.root, MachinePath), record, 0o644, atomicfile.Durable); err != nil {
 			return "", err
 		}
+	}
+	if err := lineage.Write(filepath.Join(s.root, lineage.Directory), lineage.New(time.Now())); err != nil {
+		return "", err
 	}
 	err = atomicfile.WriteFile(path, []byte(id+"\n"), 0o644, atomicfile.Durable, atomicfile.Exclusive)
 	if errors.Is(err, fs.ErrExist) {

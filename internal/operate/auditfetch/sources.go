@@ -10,6 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -18,6 +20,8 @@ type Sources struct {
 	All []Source // the cheapest first
 	// Heads are pieces that are known to have been written.
 	Heads []audittrail.Piece
+	// Family selects the pieces of the cluster and of its ancestors. It is nil if all count.
+	Family *lineage.Family
 	// Keep is for how long the stores keep a piece. It is zero if that is unknown.
 	Keep time.Duration
 	// Warnings are sentences about entries that the sources may lack.
@@ -43,7 +47,7 @@ type Statuses = []nodeclient.Outcome[operator.NodeStatus]
 
 // SourcesOf has the nodes seal their entries, and returns their object stores and their outboxes.
 func SourcesOf(ctx context.Context, statuses Statuses) Sources {
-	var s Sources
+	s := Sources{Family: backupfetch.FamilyOf(statuses)}
 	s.AddStoresOf(statuses, nil)
 	s.AddOutboxesOf(ctx, statuses)
 	return s

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // offer is a piece and the sources that have it, in the order in which they are tried.
@@ -22,6 +23,33 @@ type listing struct {
 	sources []*download
 	report  *reporter
 	chains  audittrail.Chains
+
+	family     *lineage.Family
+	ownStreams map[string]bool     // count whichever lineage their pieces name
+	lineages   map[lineage.ID]bool // of the other streams
+}
+
+// reportLineages names the lineages that were left out, or that could not be told apart.
+func (l *listing) reportLineages() {
+	if l.family == nil && len(l.lineages) > 1 {
+		l.report.warn(fmt.Sprintf("The pieces are from %d lineages, which are searched together, so some may be from a copy for tests: "+
+			"see imagebuild help lineage", len(l.lineages)))
+	}
+	for _, id := range slices.Sorted(maps.Keys(l.lineages)) {
+		if l.family.Excludes(id) {
+			l.report.warn(fmt.Sprintf("The pieces of the lineage %s are left out, because it is another cluster, such as a copy for tests: "+
+				"see imagebuild help lineage", id))
+		}
+	}
+}
+
+// admits reports whether a piece is from the cluster or from one of its ancestors.
+func (l *listing) admits(p audittrail.Piece) bool {
+	if l.ownStreams[p.Stream] {
+		return true
+	}
+	l.lineages[p.Lineage] = true
+	return !l.family.Excludes(p.Lineage)
 }
 
 // offers returns the pieces from the month of since on, by their first entries. It keeps only one month in memory.
@@ -56,6 +84,9 @@ func (l *listing) month(ctx context.Context, month string, sources []*download) 
 			l.report.problem(fmt.Errorf("cannot list %s of %s: %w", month, source.Name(), err))
 		}
 		for _, listed := range pieces {
+			if !l.admits(listed.Piece) {
+				continue
+			}
 			i, isKnown := index[listed.Piece]
 			if !isKnown {
 				i = len(offers)

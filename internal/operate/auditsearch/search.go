@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
@@ -21,6 +22,7 @@ type Search struct {
 	Query
 	Sources    []auditfetch.Source // the cheapest first
 	Heads      []audittrail.Piece  // pieces that are known to have been written
+	Family     *lineage.Family     // nil: the pieces of all lineages are searched
 	Unreadable error               // why further sources are missing; may be nil
 	KeptSince  time.Time           // older pieces may have expired
 	Identities []age.Identity
@@ -58,7 +60,7 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	if s.Unreadable != nil {
 		report.problem(s.Unreadable)
 	}
-	all := listing{report: report}
+	all := listing{report: report, family: s.Family, ownStreams: map[string]bool{}, lineages: map[lineage.ID]bool{}}
 	for _, source := range s.Sources {
 		d := &download{Source: source}
 		defer d.close()
@@ -66,6 +68,7 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	}
 	for _, head := range s.Heads {
 		all.chains.Expect(head)
+		all.ownStreams[head.Stream] = true
 	}
 	list, stop := iter.Pull(all.offers(ctx, s.Since))
 	defer stop()
@@ -85,6 +88,7 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	for more := true; more; { // Later pieces show whether some are missing at the end of the period.
 		_, more = list()
 	}
+	all.reportLineages()
 	for _, gap := range all.chains.Missing(s.Since, s.Until) {
 		s.reportGap(report, gap)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -366,4 +367,21 @@ func FuzzLines(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestPiecesOfACopyAreLeftOut(t *testing.T) {
+	const ofCopy, own = "20270101T000000Z-0000000c", "20270102T000000Z-0000000d"
+	tr := newTrail(t)
+	for i, id := range []lineage.ID{lineage.Unnamed, ofCopy, own} {
+		name := []string{"ancestor", "copy", "own"}[i]
+		tr.seal(name, "")
+		tr.writers[name].Lineage = id
+		tr.seal(name, pair(name, second(i)))
+	}
+	tr.expect("ancestor copy own")
+	expectReports(t, slices.Concat(tr.problems, tr.warnings), "from 3 lineages")
+
+	tr.Family = lineage.Of(lineage.Unnamed).Serving(own)
+	tr.expect("ancestor own")
+	expectReports(t, slices.Concat(tr.problems, tr.warnings), ofCopy+" are left out")
 }

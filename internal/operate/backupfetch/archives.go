@@ -25,8 +25,18 @@ type ArchiveRef struct {
 	Rehearsal *snapshot.Rehearsal // nil: none lies beside it
 	Place     string
 	InStore   bool
-	Bytes     int64 // that the place contains
+	Bytes     int64            // that the place contains
+	Reading   snapshot.Reading // of the archive in that place
+	Vanished  bool             // only its manifest is left; see [snapshot.Listed]
 	download  func(context.Context, io.Writer) error
+	note      func(ctx context.Context, outcome error) // nil: the node that sends the archive notes the reading
+}
+
+// Note remembers in the archive's place what a complete reading has found.
+func (o ArchiveRef) Note(ctx context.Context, outcome error) {
+	if o.note != nil {
+		o.note(ctx, outcome)
+	}
 }
 
 // Open begins to read the archive. Closing it ends the download.
@@ -78,7 +88,7 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 		if len(offers) == maxListed {
 			return fmt.Errorf("there are more than %d", maxListed)
 		}
-		offers.add(a.Listed, a.Sink+" of "+n.Address, func(ctx context.Context, w io.Writer) error {
+		offers.add(a.Listed, a.Sink+" of "+n.Address, nil, func(ctx context.Context, w io.Writer) error {
 			wanted := messages.DownloadParameters{Sink: a.Sink, Archive: a.Name}
 			result, err := nodeclient.Call[messages.Downloaded](ctx, n, operator.Download, wanted, nodeclient.Options{Data: w})
 			if err == nil && !result.Found {
@@ -115,19 +125,29 @@ func InStores(ctx context.Context, blocks []node.SnapshotSink, user snapshot.Use
 	return offers.sorted(), errors.Join(errs...)
 }
 
-// LatestIn lists the newest archives with a cluster's name. With an error, it still returns what the other sinks offer.
-func LatestIn(ctx context.Context, cluster string, sinks ...snapshot.Sink) (Offers, error) {
+// InSink lists one sink.
+func InSink(ctx context.Context, sink snapshot.Sink) (Offers, error) {
+	var offers Offers
+	err := offers.addListing(sink, snapshot.List(ctx, sink))
+	return offers.sorted(), err
+}
+
+// LatestIn is [snapshot.ListLatest] for several sinks. With an error, it still returns what the others offer.
+func LatestIn(ctx context.Context, cluster string, owners []string, sinks ...snapshot.Sink) (Offers, error) {
 	var offers Offers
 	var errs []error
 	for _, sink := range sinks {
-		errs = append(errs, offers.addListing(sink, snapshot.ListLatest(ctx, sink, cluster)))
+		errs = append(errs, offers.addListing(sink, snapshot.ListLatest(ctx, sink, cluster, owners...)))
 	}
 	return offers.sorted(), errors.Join(errs...)
 }
 
 func (all *Offers) addListing(sink snapshot.Sink, listing snapshot.Listing) error {
 	for _, a := range listing.Archives {
-		all.add(a, listing.Sink, func(ctx context.Context, w io.Writer) error {
+		note := func(ctx context.Context, outcome error) {
+			listing.Contents.NoteIfNew(ctx, sink, a.Name, readingOf(a), outcome)
+		}
+		all.add(a, listing.Sink, note, func(ctx context.Context, w io.Writer) error {
 			archive, err := sink.Open(ctx, a.Name)
 			if err != nil {
 				return err
@@ -147,15 +167,24 @@ func (all *Offers) addListing(sink snapshot.Sink, listing snapshot.Listing) erro
 func (all Offers) With(others Offers) Offers { return slices.Concat(all, others).sorted() }
 
 // add leaves out an archive without a manifest, which is no backup, and may still be being written.
-func (all *Offers) add(a snapshot.Listed, place string, download func(context.Context, io.Writer) error) {
+func (all *Offers) add(a snapshot.Listed, place string, note func(context.Context, error), download func(context.Context, io.Writer) error) {
 	if a.Manifest == nil || a.Manifest.Archive != a.Name || snapshot.CheckName(a.Name) != nil {
 		return
 	}
-	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, InStore: snapshot.IsStore(place), Bytes: a.Bytes, download: download}
+	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, InStore: snapshot.IsStore(place), Bytes: a.Bytes,
+		Reading: readingOf(a), Vanished: a.Vanished, download: download, note: note}
 	if a.Rehearsal != nil && a.Rehearsal.Archive == a.Name {
 		offer.Rehearsal = a.Rehearsal
 	}
 	*all = append(*all, offer)
+}
+
+// readingOf goes by the manifest if a node of 0.5.0 has listed the archive. That node cannot say whether it has changed since.
+func readingOf(a snapshot.Listed) snapshot.Reading {
+	if a.Reading == nil {
+		return snapshot.Reading{At: a.Manifest.Verified, Racy: true}
+	}
+	return *a.Reading
 }
 
 func (all Offers) sorted() Offers {

@@ -37,6 +37,9 @@ func (all Offers) Fetch(ctx context.Context, directory string) ([]Copy, error) {
 		}
 		c, err := fetchOne(ctx, places[archive], into)
 		errs = append(errs, err)
+		if isNewestAndWasHere := archive == archives[0] && c != nil && c.From == ""; isNewestAndWasHere {
+			errs = append(errs, readUnread(ctx, places[archive]))
+		}
 		if c != nil {
 			copies = append(copies, *c)
 			errs = append(errs, addRehearsals(ctx, places[archive], into))
@@ -57,6 +60,7 @@ func fetchOne(ctx context.Context, places Offers, into snapshot.File) (*Copy, er
 	var errs []error
 	for _, o := range places {
 		err := into.Copy(ctx, o.Manifest, func(w io.Writer) error { return o.download(ctx, w) })
+		o.Note(ctx, err)
 		if err == nil {
 			return &Copy{Manifest: o.Manifest, From: o.Place}, nil
 		}
@@ -65,6 +69,23 @@ func fetchOne(ctx context.Context, places Offers, into snapshot.File) (*Copy, er
 		}
 	}
 	return nil, errors.Join(errs...)
+}
+
+// readUnread reads an archive in each object store in which nobody has recently.
+func readUnread(ctx context.Context, places Offers) error {
+	for _, o := range places {
+		if !o.InStore || o.note == nil || o.Reading.IsRecent() {
+			continue
+		}
+		archive := o.Open(ctx)
+		err := o.Compare(archive)
+		archive.Close()
+		o.Note(ctx, err)
+		if err != nil {
+			return fmt.Errorf("read %s in %s: %w", o.Archive, o.Place, err)
+		}
+	}
+	return nil
 }
 
 func addRehearsals(ctx context.Context, places Offers, into snapshot.File) error {

@@ -42,7 +42,7 @@ func reportTo(ctx context.Context, n *nodeclient.Node, newest snapshot.Manifest,
 func latestRehearsal(ctx context.Context, directory string, of snapshot.Manifest) *snapshot.Rehearsal {
 	var latest snapshot.Rehearsal
 	for _, a := range snapshot.ListDirectory(ctx, directory).Archives {
-		if a.Rehearsal == nil || a.Manifest.ClusterID != of.ClusterID || a.Manifest.ClusterName != of.ClusterName {
+		if a.Rehearsal == nil || !isOfSameCluster(*a.Manifest, of) {
 			continue
 		}
 		// The rehearsal of a damaged copy says nothing about the archive.
@@ -54,4 +54,8 @@ func latestRehearsal(ctx context.Context, directory string, of snapshot.Manifest
 		return nil
 	}
 	return &latest
+}
+
+func isOfSameCluster(a, b snapshot.Manifest) bool {
+	return a.ClusterName == b.ClusterName && a.ClusterID == b.ClusterID && a.Lineage == b.Lineage
 }

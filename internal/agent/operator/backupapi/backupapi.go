@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -41,11 +40,13 @@ func (a Archivist) list(ctx context.Context, call *worker.Call, _ struct{}) (mes
 
 // latestStored shows people without a store's credentials that a backup exists there.
 func (a Archivist) latestStored(ctx context.Context, call *worker.Call, _ struct{}) (messages.Sinks, error) {
+	// A node that has not been active knows no cluster id, but a client asks the active one.
+	owner := snapshot.Owner(a.Memory.read(takenFile).ClusterID, a.Memory.lineage())
 	return a.sendListings(call, func(sink snapshot.Sink, cluster string) snapshot.Listing {
 		if !snapshot.IsStore(sink.Name()) {
 			return snapshot.Listing{}
 		}
-		return snapshot.ListLatest(ctx, sink, cluster)
+		return snapshot.ListLatest(ctx, sink, cluster, owner)
 	})
 }
 
@@ -134,8 +135,7 @@ func (a Archivist) download(ctx context.Context, call *worker.Call, p messages.D
 		return missing, err
 	}
 	defer archive.Close()
-	_, err = io.Copy(call, archive)
-	return messages.Downloaded{Found: true}, err
+	return messages.Downloaded{Found: true}, snapshot.Relay(ctx, sink, p.Archive, archive, call)
 }
 
 func (a Archivist) record(ctx context.Context, call *worker.Call, p messages.RecordParameters) (struct{}, error) {

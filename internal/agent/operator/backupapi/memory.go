@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // Memory keeps the latest events through reboots and changes of the leader, so that the status needs no sink.
@@ -23,6 +24,7 @@ type Memory struct {
 // Each event has its own file, because different units write them.
 const (
 	takenFile     = "/var/lib/hostcheck/backups/taken.json"
+	storedFile    = "/var/lib/hostcheck/backups/stored.json"
 	fetchedFile   = "/var/lib/hostcheck/backups/fetched.json"
 	rehearsedFile = "/var/lib/hostcheck/backups/rehearsed.json"
 	maxEvent      = 4 << 10
@@ -38,7 +40,9 @@ func (m Memory) Status(block *node.Snapshot) *operator.BackupStatus {
 	return &operator.BackupStatus{
 		EverySeconds: int64(block.Every / time.Second),
 		InStore:      slices.ContainsFunc(block.Sinks, func(s node.SnapshotSink) bool { return s.Type != "file" }),
-		Taken:        m.read(takenFile),
+		Lineage:      m.lineage(),
+		Taken:        m.readBackup(takenFile),
+		Stored:       m.readBackup(storedFile),
 		Fetched:      m.read(fetchedFile),
 		Rehearsed:    m.read(rehearsedFile),
 		Failing:      m.lastRunFailed(),
@@ -81,11 +85,24 @@ func (m Memory) lastRunFailed() bool {
 func (m Memory) NoteRun(r snapshot.Result) error {
 	var errs []error
 	for _, sink := range r.Sinks {
-		errs = append(errs,
-			m.note(takenFile, operator.BackupEvent{At: sink.Taken, ClusterID: r.ClusterID}),
-			m.note(rehearsedFile, messages.EventOf(r.ClusterID, sink.LastRehearsal)))
+		taken := operator.BackupEvent{At: sink.Taken, ClusterID: r.ClusterID, Lineage: r.Lineage}
+		errs = append(errs, m.note(takenFile, taken), m.note(rehearsedFile, messages.EventOf(r.ClusterID, sink.LastRehearsal)))
+		if snapshot.IsStore(sink.Sink) {
+			errs = append(errs, m.note(storedFile, taken))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+func (m Memory) lineage() lineage.ID { return lineage.Read(filepath.Join(m.Root, lineage.Directory)) }
+
+// readBackup returns no event for a backup from before the node has got its present lineage.
+func (m Memory) readBackup(file string) operator.BackupEvent {
+	e := m.read(file)
+	if e.Lineage != m.lineage() {
+		return operator.BackupEvent{}
+	}
+	return e
 }
 
 // read returns no event for a damaged file, which the next event replaces.
@@ -97,7 +114,7 @@ func (m Memory) read(file string) operator.BackupEvent {
 
 func (m Memory) note(file string, e operator.BackupEvent) error {
 	known := m.read(file)
-	isOutdated := known.ClusterID == e.ClusterID && snapshot.Supersedes(known.At, e.At)
+	isOutdated := known.ClusterID == e.ClusterID && known.Lineage == e.Lineage && snapshot.Supersedes(known.At, e.At)
 	hidesFailure := known.ClusterID == e.ClusterID && known.FailedWithKeys() && e.Sealed
 	if e.At.IsZero() || e == known || isOutdated || hidesFailure {
 		return nil

@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -29,6 +30,7 @@ type Backup struct {
 	Seal      string // empty: shamir
 	SealKey   string
 	Rekey     string
+	Lineage   lineage.ID
 }
 
 // Write adds the archive and its manifest to a directory.
@@ -36,7 +38,8 @@ func (b Backup) Write(t testing.TB, directory string) snapshot.Manifest {
 	sink := snapshot.File{Directory: directory}
 	taker := snapshot.Taker{Options: snapshot.Options{
 		Source: b, Sinks: []snapshot.Sink{sink}, Recipients: []string{b.Recipient}, Retention: snapshot.Retention{Least: 100},
-		ClusterName: "prod", Server: "vault", Now: func() time.Time { return time.Now().Add(-b.Age) }, Log: slog.New(slog.DiscardHandler),
+		ClusterName: "prod", Lineage: b.Lineage,
+		Server: "vault", Now: func() time.Time { return time.Now().Add(-b.Age) }, Log: slog.New(slog.DiscardHandler),
 	}}
 	result := must.Get(taker.Run(t.Context(), true))
 	return must.Get(snapshot.ReadManifest(t.Context(), sink, result.Sinks[0].Archive))
