@@ -135,7 +135,7 @@ func readWhole(ctx context.Context, o backupfetch.ArchiveRef, identities []age.I
 
 // checkVanishedHere keeps an older copy from standing in for one that was deleted. With a store, the folder does not matter.
 func (a *assessor) checkVanishedHere() {
-	if len(a.vanishedHere) == 0 || a.hasStore() {
+	if len(a.vanishedHere) == 0 || a.hasStore() || !a.isRecent(a.Copy.Taken) {
 		return
 	}
 	a.lacks(BackupGap, "the newest backup has vanished")

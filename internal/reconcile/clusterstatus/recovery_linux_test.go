@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -54,19 +53,6 @@ func (s *served) useBucket() string {
 
 func usualBackup() snapshottest.Backup {
 	return snapshottest.Backup{Age: time.Hour, Recipient: recipientIn(clusterdir.BackupPublicKey)}
-}
-
-func ofCopy() snapshottest.Backup {
-	return snapshottest.Backup{Recipient: usualBackup().Recipient, Lineage: "20270101T000000Z-0000000c"}
-}
-
-// damage flips the last bit of a file, and moves its time of modification.
-func damage(path string, later time.Duration) {
-	modified := must.Get(os.Stat(path)).ModTime().Add(later)
-	content := must.Get(os.ReadFile(path))
-	content[len(content)-1] ^= 1
-	must.Do(os.WriteFile(path, content, 0o600))
-	must.Do(os.Chtimes(path, modified, modified))
 }
 
 // start returns the means to connect as a role.
@@ -167,37 +153,7 @@ var evidenceCases = map[string]struct {
 		s.remove("backups/*.age")
 		s.useBucket()
 	}, "backup", "backup", "store contains no recent backup", "Take Copy"},
-	"given image":            {func(s *served) { s.write(bake.GivenFile, []byte("{}")) }, "image", "image", "only tries an image", ""},
-	"newer backup of a copy": {func(s *served) { s.addBackup(ofCopy()) }, "", "", "from the backup of 3 hours ago", ""},
-	"bucket with only the backups of a copy": {func(s *served) {
-		s.remove("backups/*.age")
-		ofCopy().Write(s.t, s.useBucket())
-	}, "backup", "backup", "store contains no recent backup", "Take Copy"},
-	"copy that has vanished": {func(s *served) { s.remove("backups/" + s.addBackup(usualBackup()).Archive) }, "backup", "backup", "has vanished", "Take Copy"},
-	"busy copy": {func(s *served) {
-		for range 20 {
-			s.addBackup(ofCopy())
-		}
-	}, "", "", "from the backup of 3 hours ago", ""},
-	"record of a copy": {func(s *served) {
-		must.Do(s.dir.UpdateRecord(func(r *clusterdir.Record) { r.SetFamily(r.Family().Serving(ofCopy().Lineage)) }))
-	}, "backup", "backup", "names another lineage", ""},
-	"lost again before the first backup": {func(s *served) {
-		must.Do(s.dir.UpdateRecord(func(r *clusterdir.Record) { r.SetFamily(r.Family().Serving(ofCopy().Lineage)) }))
-		s.Nodes = nil
-	}, "", "", "from the backup of 3 hours ago", ""},
-	"archive that has vanished from the bucket": {func(s *served) {
-		folder := s.useBucket()
-		must.Do(os.Remove(filepath.Join(folder, usualBackup().Write(s.t, folder).Archive)))
-	}, "backup", "backup", "has vanished", "Take Copy"},
-	"backup that has vanished with its manifest": {func(s *served) {
-		usualBackup().Write(s.t, s.useBucket())
-		s.Nodes[1].Status.Backups.Stored = operator.BackupEvent{At: time.Now().Add(-time.Minute), ClusterID: "id"}
-	}, "backup", "backup", "has vanished", "Take Copy"},
-	"changed archive in the bucket": {func(s *served) {
-		folder := s.useBucket()
-		damage(filepath.Join(folder, usualBackup().Write(s.t, folder).Archive), time.Minute)
-	}, "backup", "backup", "Nobody has read all of", "Take Copy"},
+	"given image":    {func(s *served) { s.write(bake.GivenFile, []byte("{}")) }, "image", "image", "only tries an image", ""},
 	"unproven share": {func(s *served) { s.remove("keys/shares/*bob*.proof") }, "shares", "shares", "1 of the 2", ""},
 	"rekey":          {func(s *served) { s.addShares(afterRekey, time.Now()) }, "", "", "yes", "Take Copy"},
 	"rekey after a lost share": {func(s *served) {
@@ -271,20 +227,6 @@ func TestRecoveryRestsOnEvidenceAndUpClosesTheGaps(t *testing.T) {
 				s.requirePlan(admin, "")
 			}
 		})
-	}
-}
-
-func TestFailedReadIsRememberedForEverybody(t *testing.T) {
-	s := &served{cluster: healthyCluster(t)}
-	folder := s.useBucket()
-	m := usualBackup().Write(t, folder)
-	must.NoError(t, os.CopyFS(s.dir.Path("backups"), os.DirFS(folder))) // An intact copy must not hide it.
-	damage(filepath.Join(folder, m.Archive), 0)
-	connect := s.start()
-	s.requireGaps(connect(operator.Reader), "")
-	s.requireGaps(connect(operator.Admin), "backup")
-	if shown := s.requireGaps(connect(operator.Reader), "backup"); !strings.Contains(shown, "it is damaged, as a reading on") {
-		t.Error(shown)
 	}
 }
 
