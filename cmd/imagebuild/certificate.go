@@ -40,7 +40,8 @@ func newCreateRootCommand() *cobra.Command {
 		Use:   "create-ca DIR --nodes DOMAIN",
 		Short: "Make the root CA of a cluster",
 		Long: `create-ca writes the CA's certificate to DIR/ca.pem, its key to DIR/ca-key.pem, and the domains and networks that
-nodes may be certified for to DIR/node-names.txt. It keeps a CA that exists there, also one that OpenSSL has made.
+nodes may be certified for to DIR/node-names.txt. It keeps a CA that exists there, also one that OpenSSL has made,
+and renews it with the same key if it has expired.
 
 Keep the names of people outside the nodes' domains. Whoever has the key can log in as an administrator, so store it
 offline while you do not need it. With --logins, a new CA gets name constraints, so it can certify no other domains.`,
@@ -101,7 +102,7 @@ func newCreateOperatorCACommand() *cobra.Command {
 
 create-operator-ca writes the CA's certificate to DIR/` + pki.CertificateFile + `, and its key to DIR/` +
 			pki.KeyFile + `.
-It never replaces an existing CA.
+It never replaces an existing CA, but renews one that has expired.
 
 Give the certificate to the nodes. Keep the key where you can reach it while the cluster is down, and so not in the
 cluster itself. Whoever has the key can reset every node.`,

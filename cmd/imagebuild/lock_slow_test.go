@@ -25,7 +25,7 @@ import (
 func TestOnePackageMore(t *testing.T) {
 	key := secureboottest.Key(t, 2048)
 	certificate := secureboottest.Certificate(t, key)
-	signer, err := secureboot.New(key, certificate, secureboottest.Epoch)
+	signer, err := secureboot.New(key, certificate)
 	if err != nil {
 		t.Fatal(err)
 	}

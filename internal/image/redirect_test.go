@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/image/measure/measuretest"
@@ -22,7 +21,7 @@ import (
 
 func newBootSigner(t *testing.T) *secureboot.Identity {
 	key := must.Get(rsa.GenerateKey(rand.Reader, 2048))
-	signer := must.Get(secureboot.New(key, secureboottest.Certificate(t, key), time.Now()))
+	signer := must.Get(secureboot.New(key, secureboottest.Certificate(t, key)))
 	return &signer
 }
 

@@ -34,7 +34,7 @@ func signed(t *testing.T, s Spec) Spec {
 	signing.once.Do(func() {
 		signing.key, signing.other = secureboottest.Key(t, 2048), secureboottest.Key(t, 2048)
 		var err error
-		if signing.image, err = secureboot.New(signing.key, secureboottest.Certificate(t, signing.key), s.Epoch); err != nil {
+		if signing.image, err = secureboot.New(signing.key, secureboottest.Certificate(t, signing.key)); err != nil {
 			t.Fatal(err)
 		}
 		if signing.policy, err = measure.NewPolicyKey(signing.other); err != nil {

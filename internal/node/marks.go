@@ -41,6 +41,8 @@ const (
 		"send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
 	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
 	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
+	// GenerateRootNotice is the notice for [GenerateRootPath]. A client recognises it too.
+	GenerateRootNotice = "generate-root needs no token until the server restarts"
 	// KeptRemedy ends the doubt about a kept node.hcl.
 	KeptRemedy = "send the file again with imagebuild node reload --node-config, " +
 		"or discard it with imagebuild node reload --from-source"
@@ -52,7 +54,7 @@ func Notices(root string) []string {
 	for _, mark := range []struct{ path, notice string }{
 		{HeldPath, "a recovery keeps the server down: run imagebuild node recover"},
 		{ResetPath, "a reset has not finished: run imagebuild node reset"},
-		{GenerateRootPath, "generate-root needs no token until the server restarts"},
+		{GenerateRootPath, GenerateRootNotice},
 		{RecoveryModePath, "the server runs in recovery mode until it restarts"},
 		{ReloadTrialPath, ReloadNotice},
 		{KeptConfigPath, KeptNotice},

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
 )
 
 // awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
@@ -22,14 +23,20 @@ func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
 		if err != nil {
 			return err
 		}
-		if err := u.checkRoomToUnseal(v); err != nil {
+		if err := cmp.Or(u.checkRoomToUnseal(v), u.checkRecognized(v)); err != nil {
 			return err
+		}
+		if len(u.untriedExpired(v)) > 0 {
+			return nil
 		}
 		if !v.IsEstablished() {
 			return u.waitForHolders(v)
 		}
 		if err := u.checkNoneIsLost(v); err != nil {
 			return err
+		}
+		if lockout.LoginsHaveExpired(ctx, u.Run, v) {
+			return nil
 		}
 		return u.openLease(ctx, v)
 	}}
@@ -42,7 +49,7 @@ func (u *up) awaitAllStep() clusterdir.Step {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(u.checkNoneIsLost(v), u.checkUnsealed(v))
+		return cmp.Or(u.checkNoneIsLost(v), u.checkRecognized(v), u.checkUnsealed(v))
 	}}
 }
 
@@ -82,7 +89,7 @@ func (o *observer) unsettled(v clusterdir.View, skipsSilent bool) []string {
 		waitsForOthers := n.WaitsForLeader() || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), n.IsForeign(), n.IsSealedOnPurpose(), v.IsFalselyRemoved(n):
-		case n.Answers() && v.IsLeftOut(n), o.awaitsLockOut(v, n):
+		case n.Answers() && v.IsLeftOut(n), o.awaitsLockOut(v, n), o.awaitsRenewal(v, n), n.IsUnrecognized():
 		case n.AwaitsHolders() && !o.unsealer.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case v.IsDismissed(n) && v.Serves():
@@ -91,7 +98,8 @@ func (o *observer) unsettled(v clusterdir.View, skipsSilent bool) []string {
 			reasons = append(reasons, nodeReason(v, n))
 		}
 	}
-	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
+	needsRenewal := len(o.untriedExpired(v)) > 0 || slices.ContainsFunc(v.Nodes, clusterdir.Node.IsUnrecognized)
+	if len(reasons) == 0 && !v.Serves() && !lacksQuorum && !needsRenewal {
 		reasons = append(reasons, noneServes)
 	}
 	return reasons

@@ -25,6 +25,8 @@ type keyChange struct {
 	replacesKeys bool
 	// onlyRestates means that those steps repeat the keys in the platform's file, and replace none.
 	onlyRestates bool
+	// onlyRenews means that those steps give the present CAs later end dates.
+	onlyRenews bool
 	// isRequested means that those steps are what --replace-key asks for.
 	isRequested bool
 }
@@ -89,6 +91,9 @@ func (p *planner) planKeys() (err error) {
 	case p.Options.ReplaceKey != "":
 		steps, err = p.requestedReplacement(isSettled)
 		p.isRequested = len(steps) > 0
+	case mayChange && p.stale == nil && len(p.due.Renewals) > 0 && p.view.CheckOwnClock() == nil:
+		steps = p.due.Renewals
+		p.onlyRenews = true
 	case isSettled:
 		steps, err = keys.RemoveRetiredRoot(p.Run)
 	case derived.NeedsWiderRoot(p.Run, p.record, p.view):
@@ -130,6 +135,9 @@ func (p *planner) lockOut() []Action {
 	if p.mode == replacingKeys && !p.onlyRestates {
 		title = "Let the server and the nodes trust only the present CAs. If the login CA is new, revoke the earlier tokens."
 	}
+	if p.mode == replacingKeys && p.onlyRenews {
+		title = "Give the server's logins and the nodes the renewed CAs. No server restarts."
+	}
 	if title == "" {
 		return nil
 	}
@@ -159,7 +167,7 @@ func (u *up) runLockOut(ctx context.Context, sendsCAs bool) error {
 }
 
 func (u *up) lockOutOfServer(ctx context.Context) error {
-	if u.lease == nil || keys.Generation(u.Dir) == "" {
+	if u.lease == nil || !lockout.ChangesRoles(u.Dir) {
 		return nil
 	}
 	own, err := lockout.OwnAccessor(ctx, u.lease.key.API.Read)

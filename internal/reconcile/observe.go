@@ -18,6 +18,8 @@ type observer struct {
 	*clusterdir.Run
 	unsealer *backgroundUnsealer
 	lease    *lease // nil until the cluster serves, and for people who cannot log in
+	// triedToRenew are the addresses of the nodes whose expired certificates this run has dealt with.
+	triedToRenew []string
 
 	reportedFaults      sync.Map // by [faultKey], or by the text of a launch's failure
 	reportedUnreachable sync.Map // by the node's name

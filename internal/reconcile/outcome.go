@@ -52,8 +52,11 @@ func rootTokenTasks(v clusterdir.View) []clusterdir.Task {
 
 // waitForHolders is the error of a run that cannot go on while servers are sealed.
 func (u *up) waitForHolders(v clusterdir.View) error {
-	again := clusterdir.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.commandForTheRest()}}
-	return &clusterdir.Pending{Tasks: append(v.HolderTasks(u.Dir, u.Provider.Cluster()), again)}
+	return &clusterdir.Pending{Tasks: append(v.HolderTasks(u.Dir, u.Provider.Cluster()), u.againTask())}
+}
+
+func (u *up) againTask() clusterdir.Task {
+	return clusterdir.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.commandForTheRest()}}
 }
 
 // checkUnsealed ends the run if a node of the directory waits for other holders.

@@ -33,7 +33,9 @@ type plan struct {
 	confirmsSeal bool
 	// createsAll means that no machine of the cluster exists yet.
 	createsAll bool
-	stepsDone  int // by the earlier plans of this run
+	// isOverdue means that the plan only renews what has expired, and has compared nothing else.
+	isOverdue bool
+	stepsDone int // by the earlier plans of this run
 }
 
 func (p *plan) privilege() privilege {

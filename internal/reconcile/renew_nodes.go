@@ -74,7 +74,12 @@ func (u *up) reload(ctx context.Context) error {
 	if !hasCode(failure, operator.Refused) {
 		return failure
 	}
-	// No server restarts while the quorum lacks a sealed one, such as the last server of an interrupted run.
+	return u.unlessHoldersAreDue(ctx, failure)
+}
+
+// unlessHoldersAreDue turns a failure into a task for the key holders if a server is sealed. No server restarts while the
+// quorum lacks a sealed one, such as the last server of an interrupted run.
+func (u *up) unlessHoldersAreDue(ctx context.Context, failure error) error {
 	v, err := u.unsealer.observe(ctx)
 	if err != nil {
 		return failure

@@ -67,8 +67,9 @@ type runState struct {
 	lockOutFailure error
 }
 
-// maxRounds is enough to replace keys, to revive a cluster, to change it, to tidy up after a first start, and to look again.
-const maxRounds = 9
+// maxRounds is enough to renew what has expired, to replace keys, to revive a cluster, to change it, to tidy up after a first
+// start, and to look again.
+const maxRounds = 13
 
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
@@ -177,6 +178,9 @@ func (u *up) nextPlan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if overdue, err := u.planOverdue(ctx, v, len(restore) > 0); overdue != nil || err != nil {
+		return overdue, err
+	}
 	return u.planAfterLease(ctx, v, digest, u.unsealer.observe, func(v clusterdir.View) (*plan, error) {
 		seen, err := u.observe(ctx, v, digest)
 		if err != nil {
@@ -196,6 +200,9 @@ func (u *up) nextPlan(ctx context.Context) (*plan, error) {
 
 // keepFindings keeps what a plan has found out, whether or not it is carried out.
 func (u *up) keepFindings(p *plan) error {
+	if p.isOverdue {
+		return nil
+	}
 	u.Image = p.image
 	u.reverts = p.reverts
 	u.contradictions = p.contradictions

@@ -10,13 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
+const commitWarning = "Commit the directory afterwards, because everybody else needs it to reach the nodes."
+
 // warnings returns what the admin should know before agreeing to the actions.
 func (p *planner) warnings(all []Action) []string {
 	warnings := slices.Clone(p.machines.Warnings)
 	switch {
 	case p.mode == replacingKeys:
-		return []string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change. " +
-			"Commit the directory afterwards, because everybody else needs it to reach the nodes."}
+		return []string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change. " + commitWarning}
 	case p.mode == restoring:
 		warnings = append(warnings, "When the restored node serves, up asks again before it starts the other machines.")
 	case p.mode == reviving && p.isDown():
@@ -29,7 +30,7 @@ func (p *planner) warnings(all []Action) []string {
 	}
 	warnings = append(warnings, auditWarnings(p.record, p.view, p.losing(all))...)
 	if slices.ContainsFunc(all, func(a Action) bool { return len(a.Stops) > 0 }) {
-		warnings = append(warnings, p.restartWarnings()...)
+		warnings = append(warnings, restartWarnings(p.Run, p.unsealThemselves(p.view))...)
 	}
 	return warnings
 }
@@ -75,12 +76,12 @@ func (p *planner) unreachableMembers(all []Action) []clusterdir.Node {
 	})
 }
 
-func (p *planner) restartWarnings() []string {
+func restartWarnings(r *clusterdir.Run, unsealThemselves bool) []string {
 	var warnings []string
-	cluster := p.Provider.Cluster()
-	if cluster.NeedsHolders && !p.unsealThemselves(p.view) {
+	cluster := r.Provider.Cluster()
+	if cluster.NeedsHolders && !unsealThemselves {
 		warnings = append(warnings, "A server that restarts is sealed. Unless your share is enough, have other key holders run this first: "+
-			p.Dir.Command("unseal", "--wait"))
+			r.Dir.Command("unseal", "--wait"))
 	}
 	if cluster.Size < 3 {
 		warnings = append(warnings, "A cluster of fewer than three nodes does not serve while a server restarts.")

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/carenewal"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -17,7 +18,7 @@ type Authenticator struct {
 	// Expiry is that of the last of the operators' CAs.
 	Expiry time.Time
 
-	operators *x509.CertPool
+	operators []*x509.Certificate
 	cluster   []*x509.Certificate
 	revoked   []string
 }
@@ -28,9 +29,8 @@ func NewAuthenticator(s node.OperatorSettings) (*Authenticator, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Authenticator{operators: x509.NewCertPool(), revoked: s.Block.Revoked}
+	a := &Authenticator{operators: cas, revoked: s.Block.Revoked}
 	for _, ca := range cas {
-		a.operators.AddCert(ca)
 		if ca.NotAfter.After(a.Expiry) {
 			a.Expiry = ca.NotAfter
 		}
@@ -42,6 +42,25 @@ func NewAuthenticator(s node.OperatorSettings) (*Authenticator, error) {
 // maxChain limits the work that a stranger's certificates cause.
 const maxChain = 5
 
+// rootsFor accepts a client's renewal of a CA once all CAs have expired, because nobody could bring the node a new one
+// otherwise. Only the CA's key makes a renewal. A CA that has expired before another one stays expired.
+func (a *Authenticator) rootsFor(chain []*x509.Certificate, date time.Time) *x509.CertPool {
+	roots := x509.NewCertPool()
+	var last []*x509.Certificate
+	for _, ca := range a.operators {
+		roots.AddCert(ca)
+		if ca.NotAfter.Equal(a.Expiry) {
+			last = append(last, ca)
+		}
+	}
+	if date.After(a.Expiry) {
+		for _, renewed := range carenewal.In(chain, last) {
+			roots.AddCert(renewed)
+		}
+	}
+	return roots
+}
+
 // VerifyAt returns the path from a client's certificate to one of the operators' CAs.
 func (a *Authenticator) VerifyAt(chain []*x509.Certificate, date time.Time) ([]*x509.Certificate, error) {
 	if len(chain) > maxChain {
@@ -51,7 +70,7 @@ func (a *Authenticator) VerifyAt(chain []*x509.Certificate, date time.Time) ([]*
 	for _, c := range chain[1:] {
 		intermediates.AddCert(c)
 	}
-	paths, err := chain[0].Verify(x509.VerifyOptions{Roots: a.operators, Intermediates: intermediates, CurrentTime: date,
+	paths, err := chain[0].Verify(x509.VerifyOptions{Roots: a.rootsFor(chain, date), Intermediates: intermediates, CurrentTime: date,
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 	if err != nil {
 		return nil, err

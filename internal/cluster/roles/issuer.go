@@ -29,10 +29,10 @@ const (
 // while 20 days are left, which is before the control tls-certificate-renewed fails.
 const NodeLifetime = 60 * 24 * time.Hour
 
-const (
-	maxNodeLifetime = 90 * 24 * time.Hour
-	issuingRolePath = node.ClusterPKIMount + "/roles/" + node.ClusterPKIRole
-)
+// MaxNodeLifetime limits that ttl.
+const MaxNodeLifetime = 90 * 24 * time.Hour
+
+const issuingRolePath = node.ClusterPKIMount + "/roles/" + node.ClusterPKIRole
 
 // ForIssuer returns the login roles of a cluster that issues the certificates of its nodes. The authority's role is the
 // last, so that everything else exists when its login succeeds.
@@ -66,7 +66,7 @@ func (p *Plan) issuer(ctx context.Context, api API) error {
 	}
 	p.add("secrets engine "+mount+"/", "enable", write("sys/mounts/"+mount, map[string]any{
 		"type": "pki", "description": "hostcheck: the certificates of the nodes",
-		"config": map[string]string{"max_lease_ttl": maxNodeLifetime.String()},
+		"config": map[string]string{"max_lease_ttl": MaxNodeLifetime.String()},
 	}))
 	p.note("The engine issues certificates once you have run imagebuild certificate sign.")
 	return nil
@@ -100,7 +100,7 @@ func SetIssuingDomains(ctx context.Context, api API, domains []string) error {
 		"key_usage":                   []string{"DigitalSignature"},
 		"not_before_duration":         "5m",
 		"ttl":                         NodeLifetime.String(),
-		"max_ttl":                     maxNodeLifetime.String(),
+		"max_ttl":                     MaxNodeLifetime.String(),
 	}, nil)
 }
 

@@ -31,12 +31,15 @@ func TestStatesCountOnlyCAsThatARoleNeeds(t *testing.T) {
 	leaf, _ := second.Issue(certtest.Today(), "vault-1.example.net")
 	login := parse(t, first.PEM)
 	login[0].Extensions = must.Get(certificates.Escrow{Generation: "second"}.Extensions())
+	next := parse(t, other.PEM)
+	next[0].Subject.OrganizationalUnit = []string{NoLoginsUnit}
 	for name, c := range map[string]struct {
 		policy            string
 		role, node, chain []*x509.Certificate
 		want              int
 	}{
 		"a second CA":                   {policies.Agent, parse(t, root.PEM), parse(t, root.PEM, other.PEM), nil, 1},
+		"the next root of a directory":  {policies.Agent, parse(t, root.PEM), append(next, parse(t, root.PEM)...), nil, 0},
 		"a replaced CA":                 {policies.Snapshot, parse(t, root.PEM), parse(t, other.PEM), nil, 1},
 		"an expired CA":                 {policies.Agent, parse(t, root.PEM), parse(t, root.PEM, expired.PEM), nil, 0},
 		"an intermediate of the root":   {policies.Agent, parse(t, root.PEM), parse(t, root.PEM, first.PEM), nil, 0},

@@ -48,8 +48,13 @@ func (r Role) needs(ofNode []*x509.Certificate) []*x509.Certificate {
 	if hasLoginCA := certificates.EscrowOf(r.CAs...).Generation != ""; hasLoginCA {
 		return nil
 	}
-	return ofNode
+	return slices.DeleteFunc(slices.Clone(ofNode), func(ca *x509.Certificate) bool {
+		return slices.Contains(ca.Subject.OrganizationalUnit, NoLoginsUnit)
+	})
 }
+
+// NoLoginsUnit is the organizational unit of a root CA that no role needs.
+const NoLoginsUnit = "strongroom:no-logins"
 
 // MarshalJSON shows the roles without the text of their certificates.
 func (all Roles) MarshalJSON() ([]byte, error) {

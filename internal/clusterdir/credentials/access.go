@@ -6,6 +6,7 @@ package credentials
 import (
 	"bytes"
 	"cmp"
+	"crypto/x509"
 	"fmt"
 	"strings"
 	"sync"
@@ -34,9 +35,10 @@ type Access struct {
 	login    []byte // a provisioner's certificate for the server, with its key
 
 	mu          sync.Mutex
-	certificate []byte    // for the operator's API, with its key
-	saved       time.Time // when the certificate was last written
-	generation  string    // of the keys at that time
+	certificate []byte              // for the operator's API, with its key
+	saved       time.Time           // when the certificate was last written
+	generation  string              // of the keys at that time
+	issuers     []*x509.Certificate // the operators' CAs at that time
 	cluster     clusterdir.Cluster
 	proxy       string // of the context
 }

@@ -16,6 +16,7 @@ func (a *Access) openSession(contexts string) (*nodeclient.Session, error) {
 	if err != nil {
 		return nil, err
 	}
+	session.Issuers = a.issuers
 	if a.grant.Role == operator.Admin {
 		session.Reissue = a.reissue
 	}

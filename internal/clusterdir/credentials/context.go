@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/carenewal"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -121,11 +123,13 @@ func (a *Access) refreshCertificate() (path string, err error) {
 	if time.Since(a.saved) < refreshAfter && generation == a.generation {
 		return a.OwnPath(operatorFile)
 	}
+	a.issuers, _, _ = pki.ReadCertificates(a.dir.Path(clusterdir.OperatorCA)) // up and status report a damaged file.
 	if a.grant.Role == operator.Admin {
 		ca, err := pki.OpenOperators(a.folder())
 		if err != nil {
 			return "", err
 		}
+		a.issuers = []*x509.Certificate{ca.Certificate}
 		a.certificate, err = keys.Issue(ca, pki.Person{Name: a.grant.Name, Role: operator.Admin}, ownLifetime)
 		if err != nil {
 			return "", err
@@ -149,7 +153,7 @@ func (a *Access) refreshCertificate() (path string, err error) {
 }
 
 // trustCA copies the cluster's CAs into a context. An existing context takes no further CA from a directory, because whoever
-// has a CA's key can pose as a node, and ask for the context's key shares.
+// has a CA's key can pose as a node, and ask for the context's key shares. It does take a renewal.
 func (a *Access) trustCA(c *nodeclient.Context, home string) error {
 	path := a.dir.Path(clusterdir.ClusterCA)
 	cas, _, err := pki.ReadCertificates(path)
@@ -163,10 +167,11 @@ func (a *Access) trustCA(c *nodeclient.Context, home string) error {
 	if err != nil {
 		return fmt.Errorf("context %q: %w", a.grant.Context, err)
 	}
+	embedded, _ := certificates.Parse([]byte(c.ClusterCA)) // The context may name a file instead.
 	for _, ca := range cas {
 		widened := trusted.Clone()
 		widened.AddCert(ca)
-		if !widened.Equal(trusted) {
+		if !widened.Equal(trusted) && !carenewal.IsAmong(ca, embedded) {
 			return hints.With(fmt.Errorf("%s contains a CA that is new to you: %q with the SHA-256 %x", path, ca.Subject, sha256.Sum256(ca.Raw)),
 				"if an admin confirms it, run "+hints.Quote("imagebuild", "node", "context", "set", a.grant.Context, "--embed", "--cluster-ca", path))
 		}

@@ -20,6 +20,8 @@ const (
 	year = 365 * 24 * time.Hour
 	// A holder must be able to unseal although nobody has run up for a long time, and with an old copy of the directory.
 	grantLifetime = 2 * year
+	// jobLifetime is long, because somebody has to copy a new certificate to each job, and to Prometheus.
+	jobLifetime   = 10 * year
 	renewalMargin = year
 )
 

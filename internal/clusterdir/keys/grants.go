@@ -52,6 +52,7 @@ type grants struct {
 	// RetiredCAs are the fingerprints of earlier root CAs, and RetiredImages the root hashes of images with earlier keys.
 	RetiredCAs    []string `json:"retired_cas,omitempty"`
 	RetiredImages []string `json:"retired_images,omitempty"`
+	Renewals      Renewals `json:"renewals,omitzero"`
 	// Splits are those of the directory key, the newest last.
 	Splits []split `json:"splits,omitempty"`
 

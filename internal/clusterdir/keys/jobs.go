@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -16,9 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-// A job is a fetcher or a provisioner. Its certificates end with their CAs, about which status warns, because nobody would
-// remember to update a job's copy of the directory.
-
+// isJob reports whether the person is a fetcher or a provisioner.
 func (p Person) isJob() bool { return p.Role == operator.Fetcher || p.Role == clusterdir.Provisioner }
 
 func (g Grant) isFrom(ca *x509.Certificate) bool {
@@ -38,9 +35,9 @@ func (g *grantor) fillJob(fresh *Grant) ([]byte, error) {
 	ca := g.operators.Certificate
 	fresh.CA = fingerprint(ca.RawSubjectPublicKeyInfo)
 	if fresh.Role == operator.Fetcher {
-		return g.certify(fresh, operator.Fetcher, time.Until(ca.NotAfter))
+		return g.certify(fresh, operator.Fetcher, jobLifetime)
 	}
-	asReader, err := g.certify(fresh, operator.Reader, time.Until(ca.NotAfter))
+	asReader, err := g.certify(fresh, operator.Reader, jobLifetime)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +60,7 @@ func (g *grantor) certifyLogin(fresh *Grant) ([]byte, error) {
 		return nil, err
 	}
 	ca := root.Signer()
-	pair, err := Issue(ca, pki.Person{Name: loginName(fresh.Name), Pinned: true}, time.Until(ca.Certificate.NotAfter))
+	pair, err := Issue(ca, pki.Person{Name: loginName(fresh.Name), Pinned: true}, jobLifetime)
 	if err != nil {
 		return nil, err
 	}

@@ -33,9 +33,7 @@ const (
 	operatorKey   = clusterdir.KeysDir + "/" + pki.KeyFile + keyfile.Suffix
 	scopeFile     = clusterdir.KeysDir + "/" + pki.ScopeFile
 
-	caLifetime = 10 * year
-	// Firmware ignores the dates, and a new certificate would have to be enrolled on every machine.
-	secureBootLifetime = 20 * year
+	caLifetime = pki.DirectoryCALifetime
 	// rsaBits is the only size that all firmware and all TPMs support.
 	rsaBits = 2048
 )
@@ -243,7 +241,7 @@ func (s *Set) addSecureBoot(cluster string) error {
 	self := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: commonName(cluster, "Secure Boot")},
 		NotBefore: time.Now().Add(-year), // An image has the date of its packages.
-		NotAfter:  time.Now().Add(secureBootLifetime),
+		NotAfter:  time.Now().Add(caLifetime),
 		KeyUsage:  x509.KeyUsageDigitalSignature,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, self, self, key.Public(), key)

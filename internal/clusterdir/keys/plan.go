@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -125,12 +126,21 @@ func (p *planner) needsRenewal(g Grant) bool {
 	if len(g.Certificates) == 0 {
 		return true
 	}
-	if g.isJob() { // Release 0.5.0 leaves the jobs out when it replaces the CAs.
-		return !slices.ContainsFunc(p.cas, g.isFrom)
+	if g.isJob() && !slices.ContainsFunc(p.cas, g.isFrom) { // Release 0.5.0 leaves the jobs out when it replaces the CAs.
+		return true
 	}
-	end := g.Certificates[len(g.Certificates)-1].Expires
-	caEnd := slices.MinFunc(p.cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
-	return time.Until(end) < renewalMargin && end.Before(caEnd)
+	if login, err := certificates.Parse([]byte(g.Login)); err == nil {
+		roots, _, _ := pki.ReadCertificates(p.run.Dir.Path(clusterdir.ClusterCA)) // Every connection reports the error.
+		if len(roots) > 0 && isEnding(login[0].NotAfter, roots[:1]) {
+			return true
+		}
+	}
+	return isEnding(g.Certificates[len(g.Certificates)-1].Expires, p.cas)
+}
+
+// isEnding reports whether a certificate is in its last year, and a new one would last longer.
+func isEnding(end time.Time, cas []*x509.Certificate) bool {
+	return time.Until(end) < renewalMargin && end.Before(certificates.FirstToExpire(cas).NotAfter)
 }
 
 func withdrawal(old Grant) string {

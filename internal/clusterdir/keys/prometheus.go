@@ -13,8 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-// Prometheus is a reader without a public key, so its certificate is encrypted to the directory key. The certificate ends with
-// the operators' CA, about which the nodes warn, because nobody would remember to copy a renewed one to Prometheus.
+// Prometheus is a reader without a public key, so its certificate is encrypted to the directory key.
 
 const prometheusName = "prometheus"
 
@@ -28,10 +27,11 @@ func (g prometheusGrant) isFrom(ca *x509.Certificate) bool {
 	return g.CA == fingerprint(ca.RawSubjectPublicKeyInfo)
 }
 
-// grantPrometheus records a new certificate, and returns its encrypted file. An earlier one of the same CA is withdrawn.
+// grantPrometheus records a new certificate, and returns its encrypted file. An earlier one of the same CA is withdrawn,
+// unless it ends soon anyway: Prometheus needs it until somebody has copied the new one.
 func (g *grantor) grantPrometheus() ([]byte, error) {
 	ca := g.operators.Certificate
-	pair, err := issueFrom(g.operators, pki.Person{Name: prometheusName, Role: operator.Reader}, ca.NotBefore, time.Until(ca.NotAfter))
+	pair, err := issueFrom(g.operators, pki.Person{Name: prometheusName, Role: operator.Reader}, ca.NotBefore, jobLifetime)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (g *grantor) grantPrometheus() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.Prometheus.isFrom(ca) {
+	if g.Prometheus.isFrom(ca) && !isEnding(g.Prometheus.Certificate.Expires, []*x509.Certificate{ca}) {
 		g.Withdrawn = append(g.Withdrawn, g.Prometheus.Certificate)
 	}
 	g.Prometheus = prometheusGrant{
@@ -70,11 +70,15 @@ func (e *editor) givePrometheus() error {
 func (p *planner) prometheusSteps() []clusterdir.Step {
 	_, missing := os.Stat(p.run.Dir.Path(clusterdir.PrometheusKey))
 	isAccepted := slices.ContainsFunc(p.cas, p.Prometheus.isFrom)
-	if isAccepted && missing == nil || p.needsGeneration() {
+	endsSoon := isEnding(p.Prometheus.Certificate.Expires, p.cas)
+	if isAccepted && missing == nil && !endsSoon || p.needsGeneration() {
 		return nil
 	}
 	title := "Give Prometheus the certificate of a reader."
-	if isAccepted {
+	if isAccepted && endsSoon {
+		title = "Renew the certificate of Prometheus. Copy it there, because the present one is valid only until " +
+			p.Prometheus.Certificate.Expires.UTC().Format(time.DateOnly) + "."
+	} else if isAccepted {
 		title = "Give Prometheus a new certificate of a reader, and revoke its present one."
 	}
 	return []clusterdir.Step{p.step(title, (*editor).givePrometheus)}

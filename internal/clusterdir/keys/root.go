@@ -36,7 +36,7 @@ func (g *grants) trustsRetiredRoot(dir clusterdir.Directory) bool {
 
 // addNextRoot writes the key last, because that file says that the CA is ready.
 func (e *editor) addNextRoot() error {
-	pair, err := pki.NewRoot(commonName(e.Directory, "CA "+rand.Text()[:6]), time.Now().Add(caLifetime))
+	pair, err := pki.NewNextRoot(commonName(e.Directory, "CA "+rand.Text()[:6]), time.Now().Add(caLifetime))
 	if err != nil {
 		return err
 	}

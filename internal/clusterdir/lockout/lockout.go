@@ -23,13 +23,16 @@ import (
 type Work struct {
 	// Logins means that the server's roles, its tokens or its intermediate CA are from before the present keys.
 	Logins bool
+	// Renewals means that the roles contain earlier certificates of the present CAs.
+	Renewals bool
 	// Unsigned nodes have a certificate from before those keys, and OtherCAs trust other CAs than the directory.
 	Unsigned, OtherCAs []clusterdir.Node
 }
 
-// Compare asks no node. It examines the logins only for an admin, and only in a directory that has replaced its keys.
+// Compare asks no node. It examines the logins only for an admin, and only in a directory that has replaced its keys
+// or renewed a CA.
 func Compare(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (w Work, err error) {
-	if !keys.HasReplaced(r.Dir) {
+	if !keys.HasReplaced(r.Dir) && !ChangesRoles(r.Dir) {
 		return w, nil
 	}
 	for _, n := range changeable(r, v) {
@@ -41,7 +44,7 @@ func Compare(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (w Work,
 		}
 	}
 	_, role := r.Access.Person()
-	if role != operator.Admin || keys.Generation(r.Dir) == "" || !v.Serves() {
+	if role != operator.Admin || !ChangesRoles(r.Dir) || !v.Serves() {
 		return w, nil
 	}
 	l, err := openLogins(ctx, r, v)
@@ -49,8 +52,14 @@ func Compare(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (w Work,
 		return w, err
 	}
 	defer l.close()
-	w.Logins = l.isDue()
+	w.Logins = keys.Generation(r.Dir) != "" && l.isDue()
+	w.Renewals = len(l.renewals().Changes) > 0 || l.interrupted && !w.Logins
 	return w, nil
+}
+
+// ChangesRoles reports whether the directory's CAs may differ from those with which the login roles were created.
+func ChangesRoles(dir clusterdir.Directory) bool {
+	return keys.Generation(dir) != "" || keys.PastRenewals(dir) != keys.Renewals{}
 }
 
 // Sentences describes the work, and is empty if there is none.
@@ -58,6 +67,9 @@ func (w Work) Sentences() []string {
 	var all []string
 	if w.Logins {
 		all = append(all, "Let the server's logins trust only the present keys, and revoke the tokens of earlier ones.")
+	}
+	if w.Renewals {
+		all = append(all, "Give the server's logins the renewed CAs.")
 	}
 	if len(w.Unsigned) > 0 {
 		all = append(all, "Sign for "+clusterdir.List(w.Unsigned)+" with the present keys.")
@@ -87,10 +99,10 @@ func HasEscrow(dir clusterdir.Directory, v clusterdir.View) bool {
 	return slices.ContainsFunc(v.Nodes, func(n clusterdir.Node) bool { return n.Answers() && !IsUnsigned(dir, n) })
 }
 
-// OfServer ends the logins of all earlier keys. ownToken is the accessor of a token that stays. A node that cannot be signed
-// for is an error, but does not keep those logins open.
+// OfServer gives the roles the renewed CAs, and ends the logins of all earlier keys. ownToken is the accessor of a token that
+// stays. A node that cannot be signed for is an error, but does not keep those logins open.
 func OfServer(ctx context.Context, r *clusterdir.Run, ownToken string) error {
-	if keys.Generation(r.Dir) == "" {
+	if !ChangesRoles(r.Dir) {
 		return nil
 	}
 	v, err := r.Observe(ctx)
@@ -102,6 +114,12 @@ func OfServer(ctx context.Context, r *clusterdir.Run, ownToken string) error {
 		return err
 	}
 	defer l.close()
+	if err := l.apply(ctx, l.renewals()); err != nil {
+		return err
+	}
+	if keys.Generation(r.Dir) == "" {
+		return l.finish(ctx)
+	}
 	if err := l.trustPresentKeys(ctx); err != nil {
 		return err
 	}

@@ -1,10 +1,12 @@
 package lockout
 
 import (
+	"bytes"
 	"context"
 	"crypto/x509"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
@@ -67,13 +69,15 @@ func openLogins(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (l *l
 
 func (l *logins) close() { l.admin.Close() }
 
-func (l *logins) read(ctx context.Context) (err error) {
-	l.roles, err = roles.Read(ctx, l.admin.Client.Do, l.mount)
+func (l *logins) read(ctx context.Context) error { return l.readWith(ctx, l.admin.Client.Do) }
+
+func (l *logins) readWith(ctx context.Context, api roles.API) (err error) {
+	l.roles, err = roles.Read(ctx, api, l.mount)
 	if err != nil {
 		return err
 	}
 	l.replacement = roles.Replacement{ForAll: l.root.Signer().Certificate, IsFormer: l.isFormer}
-	intermediate, err := certify.ReadIntermediate(ctx, l.admin.Client.Do)
+	intermediate, err := certify.ReadIntermediate(ctx, api)
 	if intermediate != nil && !l.root.Supersedes(intermediate) {
 		l.replacement.ForMachines = intermediate
 	}
@@ -87,12 +91,32 @@ func (l *logins) isFormer(ca *x509.Certificate) bool {
 }
 
 func (l *logins) isDue() bool {
-	changes := len(l.replacement.Begin(l.roles).Changes) + len(l.replacement.Finish(l.roles).Changes)
+	changes := len(l.additions().Changes) + len(l.replacement.Finish(l.roles).Changes)
 	return changes > 0 || l.interrupted || l.replacement.ForMachines == nil
 }
 
 func (l *logins) trustPresentKeys(ctx context.Context) error {
-	return l.apply(ctx, l.replacement.Begin(l.roles))
+	return l.apply(ctx, l.additions())
+}
+
+func (l *logins) additions() roles.Plan { return l.replacement.Begin(l.roles) }
+
+func (l *logins) renewals() roles.Plan {
+	return l.roles.Renew([]*x509.Certificate{l.root.Signer().Certificate, l.root.Certificate}, l.isSpent)
+}
+
+// isSpent reports whether a CA is an earlier intermediate CA whose certificates have all expired. The agents would report
+// its end.
+func (l *logins) isSpent(ca *x509.Certificate) bool {
+	present := l.replacement.ForMachines
+	if present == nil || present.Equal(ca) || !bytes.Equal(present.RawSubject, ca.RawSubject) {
+		return false
+	}
+	return time.Now().After(ca.NotAfter) || time.Since(present.NotBefore) > pki.Backdating+roles.MaxNodeLifetime
+}
+
+func (l *logins) finish(ctx context.Context) error {
+	return l.admin.Client.Do(ctx, http.MethodDelete, policyPath, nil, nil)
 }
 
 func (l *logins) endEarlierKeys(ctx context.Context, ownToken string) error {
@@ -113,7 +137,7 @@ func (l *logins) endEarlierKeys(ctx context.Context, ownToken string) error {
 			return fmt.Errorf("revoke the tokens of earlier keys: %w", err)
 		}
 	}
-	return l.admin.Client.Do(ctx, http.MethodDelete, policyPath, nil, nil)
+	return l.finish(ctx)
 }
 
 // apply changes the roles with a token that may do nothing else, and reads them again.

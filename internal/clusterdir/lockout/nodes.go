@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -31,8 +32,7 @@ var (
 func (b bundle) subjects(entries []expiry.Entry) []string {
 	var all []string
 	for _, e := range entries {
-		setting, _, _ := strings.Cut(e.Name, "/")
-		if setting == b.setting && e.Subject != "" {
+		if b.contains(e) {
 			all = append(all, e.Subject)
 		}
 	}
@@ -47,7 +47,26 @@ func (b bundle) differsOn(dir clusterdir.Directory, n clusterdir.Node) bool {
 	if err != nil || len(inEffect) == 0 {
 		return false
 	}
-	return !slices.Equal(inEffect, b.subjects(expiry.Entry{Name: b.setting}.Bundle(cas, nil)))
+	wanted := expiry.Entry{Name: b.setting}.Bundle(cas, nil)
+	lacksRenewal := func(w expiry.Entry) bool {
+		return b.endOf(w.Subject, n.Status.Expiry).Before(b.endOf(w.Subject, wanted))
+	}
+	return !slices.Equal(inEffect, b.subjects(wanted)) || slices.ContainsFunc(wanted, lacksRenewal)
+}
+
+// endOf returns the latest end of the bundle's CAs with a subject.
+func (b bundle) endOf(subject string, entries []expiry.Entry) (end time.Time) {
+	for _, e := range entries {
+		if b.contains(e) && e.Subject == subject && e.Expires.After(end) {
+			end = e.Expires
+		}
+	}
+	return end
+}
+
+func (b bundle) contains(e expiry.Entry) bool {
+	setting, _, _ := strings.Cut(e.Name, "/")
+	return setting == b.setting && e.Subject != ""
 }
 
 func otherCAs(dir clusterdir.Directory, n clusterdir.Node) []bundle {

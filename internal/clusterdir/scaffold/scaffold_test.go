@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"filippo.io/age"
 	"golang.org/x/crypto/ssh"
@@ -100,7 +99,7 @@ func TestUserWithoutAKeyGetsALabWhoseKeysAllWork(t *testing.T) {
 	must.NoError(t, keyfile.Start(holder.NewIdentity("", nil).Keys))
 	open := func(name string) crypto.Signer { return must.Get(sign.OpenKey(r.Dir.Path(name))) }
 	certificate := must.Get(secureboot.ParseCertificate(must.Get(os.ReadFile(r.Dir.Path(clusterdir.SecureBootCertificate)))))
-	must.Get(secureboot.New(open(clusterdir.SecureBootKey), certificate, time.Now()))
+	must.Get(secureboot.New(open(clusterdir.SecureBootKey), certificate))
 	must.Get(measure.NewPolicyKey(open(clusterdir.PCRPolicyKey)))
 	for private, public := range map[string]string{clusterdir.SeedKey: clusterdir.SeedPublicKey, clusterdir.SigningKey: clusterdir.SigningPublicKey} {
 		block, _ := pem.Decode(must.Get(os.ReadFile(r.Dir.Path(public))))

@@ -36,7 +36,7 @@ import (
 func TestEncryptedData(t *testing.T) {
 	t.Parallel()
 	key := secureboottest.Key(t, 2048)
-	identity, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	identity, err := secureboot.New(key, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}

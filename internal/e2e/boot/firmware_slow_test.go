@@ -95,7 +95,7 @@ func TestDataSurvivesChangedFirmwareKeys(t *testing.T) {
 
 func newSigner(t *testing.T) secureboot.Identity {
 	key := secureboottest.Key(t, 2048)
-	return must.Get(secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch))
+	return must.Get(secureboot.New(key, secureboottest.Certificate(t, key)))
 }
 
 func (m *slotMachine) say(sentence string) { m.t.Log(sentence) }

@@ -43,7 +43,7 @@ controls:
 // expired, and the log receiver never responds. The server has to start both times without a reboot.
 func TestBootOutlastsAnOutage(t *testing.T) {
 	key := secureboottest.Key(t, 2048)
-	signer, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	signer, err := secureboot.New(key, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,7 @@ func newIdentity() (secureboot.Identity, error) {
 	if err != nil {
 		return secureboot.Identity{}, err
 	}
-	return secureboot.New(struct{ crypto.Signer }{private}, certificate, time.Unix(0, 0))
+	return secureboot.New(struct{ crypto.Signer }{private}, certificate)
 }
 
 // signedImage is the image of these tests. One from outside is signed with an unknown key.

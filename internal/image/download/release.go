@@ -60,6 +60,7 @@ type resolver struct {
 	base, index  string
 	fingerprints []string
 	ring         keyring
+	hasOwnKey    bool // and not the vendor's in this program
 	client       client
 	cache        cache
 	at           time.Time
@@ -121,6 +122,7 @@ func (r Request) resolver() (resolver, error) {
 		wrong = append(wrong, errors.New("fingerprints: required with key_file, to pin the keys in the file"))
 	case len(r.Key) > 0:
 		key = r.Key
+		s.hasOwnKey = true
 	case len(r.Fingerprints) == 0:
 		s.fingerprints = v.fingerprints
 	}
@@ -232,7 +234,11 @@ func (s resolver) layout(name string) layout {
 
 // verify verifies the signature of the checksums, and returns name and digest of the archive.
 func (s resolver) verify(l layout, sums, signature []byte) (archive, digest string, err error) {
-	if err := s.ring.verify(sums, signature, s.at); err != nil {
+	verify := s.ring.verifyAsOfLastDay
+	if s.hasOwnKey {
+		verify = s.ring.verify
+	}
+	if err := verify(sums, signature, s.at); err != nil {
 		return "", "", fmt.Errorf("%s: %w", l.sums, err)
 	}
 	archive, digest, err = findSum(sums, l.archives)

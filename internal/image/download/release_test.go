@@ -3,6 +3,7 @@ package download
 import (
 	"bytes"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -235,6 +236,24 @@ func TestExpiredKeyAsOfThen(t *testing.T) {
 	r.At, r.Offline = now, true // the cache does not vouch for it
 	if _, err := Resolve(t.Context(), r); err == nil || !strings.Contains(err.Error(), "is expired") {
 		t.Errorf("cached, judged later: %v", err)
+	}
+}
+
+func TestBuiltInKeyCountsForWhatItSignedInTime(t *testing.T) {
+	sums := []byte("sums")
+	key := newKey(t, 90*24*time.Hour)
+	ring := keyring{openpgp.EntityList{key}}
+	inTime := sign(t, key, sums)
+	if err := ring.verifyAsOfLastDay(sums, inTime, now); err != nil {
+		t.Error(err)
+	}
+	if err := ring.verifyAsOfLastDay([]byte("other sums"), inTime, now); err == nil {
+		t.Error("another file was accepted")
+	}
+	own, _ := key.PrimarySelfSignature()
+	*own.KeyLifetimeSecs = 24 * 60 * 60 // It had ended before that signature.
+	if err := ring.verifyAsOfLastDay(sums, inTime, now); !errors.Is(err, errKeyExpired) {
+		t.Errorf("a signature from after the key's end: %v", err)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	pgperrors "github.com/ProtonMail/go-crypto/openpgp/errors"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	keyfile "github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
@@ -63,6 +64,44 @@ func fingerprint(e *openpgp.Entity) string {
 	return strings.ToUpper(hex.EncodeToString(e.PrimaryKey.Fingerprint))
 }
 
+// verifyAsOfLastDay also accepts what a key had signed before it expired, so that a release of that time can still be
+// baked and restored. It is only for the keys in this program, which nobody can update in an old copy.
+func (k keyring) verifyAsOfLastDay(signed, signature []byte, at time.Time) error {
+	err := k.verify(signed, signature, at)
+	if err == nil {
+		return nil
+	}
+	for _, end := range k.ends() {
+		if end.Before(at) && k.verify(signed, signature, end.Add(-time.Second)) == nil {
+			return nil
+		}
+	}
+	if errors.Is(err, errKeyExpired) {
+		return hints.With(err, "check this computer's clock; a release that was signed after the key's end needs a newer Strongroom")
+	}
+	return err
+}
+
+// ends returns when the keys and their subkeys expire.
+func (k keyring) ends() []time.Time {
+	var all []time.Time
+	add := func(key *packet.PublicKey, s *packet.Signature) {
+		if s != nil && s.KeyLifetimeSecs != nil && *s.KeyLifetimeSecs > 0 {
+			all = append(all, key.CreationTime.Add(time.Duration(*s.KeyLifetimeSecs)*time.Second))
+		}
+	}
+	for _, e := range k.keys {
+		own, _ := e.PrimarySelfSignature()
+		add(e.PrimaryKey, own)
+		for _, subkey := range e.Subkeys {
+			add(subkey.PublicKey, subkey.Sig)
+		}
+	}
+	return all
+}
+
+var errKeyExpired = errors.New("is expired or not yet valid")
+
 // verify verifies a detached signature, armored or not. Key and signature must be valid at the given time.
 func (k keyring) verify(signed, signature []byte, at time.Time) (err error) {
 	defer func() {
@@ -95,7 +134,7 @@ func (k keyring) verify(signed, signature []byte, at time.Time) (err error) {
 	case errors.Is(err, pgperrors.ErrKeyRevoked):
 		return fmt.Errorf("key %s is revoked", fingerprint(signer))
 	case errors.Is(err, pgperrors.ErrKeyExpired):
-		return fmt.Errorf("key %s is expired or not yet valid at %s", fingerprint(signer), when)
+		return fmt.Errorf("key %s %w at %s", fingerprint(signer), errKeyExpired, when)
 	case errors.Is(err, pgperrors.ErrSignatureExpired):
 		return fmt.Errorf("the signature is expired or not yet valid at %s", when)
 	case errors.As(err, &mismatch):

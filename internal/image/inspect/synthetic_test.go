@@ -60,7 +60,7 @@ func run(t testing.TB, stdin string, argv ...string) string {
 func identity(t testing.TB) *secureboot.Identity {
 	t.Helper()
 	key := secureboottest.Key(t, 2048)
-	id, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	id, err := secureboot.New(key, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}

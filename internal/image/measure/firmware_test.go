@@ -13,7 +13,7 @@ import (
 func list(t testing.TB) (value, certificate []byte) {
 	t.Helper()
 	key := secureboottest.Key(t, 2048)
-	id, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	id, err := secureboot.New(key, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}

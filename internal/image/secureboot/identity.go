@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -22,10 +21,9 @@ type Identity struct {
 	certificate *x509.Certificate
 }
 
-// New returns an identity, or an error for a key or certificate that firmware would reject. It also rejects a certificate that had expired at the time of the
-// image, because firmware ignores the validity. That time is not the current one, so that a bake is reproducible. NotBefore is ignored: an image from a
-// snapshot may be older than the certificate.
-func New(signer crypto.Signer, certificate *x509.Certificate, at time.Time) (Identity, error) {
+// New returns an identity, or an error for a key or certificate that firmware would reject. Firmware ignores the dates, and
+// so does New: a renewed certificate would have to be enrolled on every machine.
+func New(signer crypto.Signer, certificate *x509.Certificate) (Identity, error) {
 	public, ok := signer.Public().(*rsa.PublicKey)
 	if !ok {
 		return Identity{}, hints.With(fmt.Errorf("unsupported key type %T: UEFI Secure Boot requires an RSA key", signer.Public()), "openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 -out key.pem")
@@ -35,9 +33,6 @@ func New(signer crypto.Signer, certificate *x509.Certificate, at time.Time) (Ide
 	}
 	if !public.Equal(certificate.PublicKey) {
 		return Identity{}, fmt.Errorf("the certificate %q does not match the key", certificate.Subject)
-	}
-	if at.After(certificate.NotAfter) {
-		return Identity{}, fmt.Errorf("the certificate expired on %s, before the date of the image, %s", certificate.NotAfter.Format(time.DateOnly), at.Format(time.DateOnly))
 	}
 	if certificate.KeyUsage != 0 && certificate.KeyUsage&x509.KeyUsageDigitalSignature == 0 {
 		return Identity{}, errors.New("the certificate's key usage does not include digitalSignature")

@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/foxboron/go-uefi/authenticode"
 	"github.com/foxboron/go-uefi/efi/signature"
@@ -31,7 +30,7 @@ type opaque struct{ crypto.Signer }
 func identity(t testing.TB) secureboot.Identity {
 	t.Helper()
 	key := secureboottest.Key(t, 2048)
-	id, err := secureboot.New(opaque{key}, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	id, err := secureboot.New(opaque{key}, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,17 +163,15 @@ func TestNewRefuses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		key         crypto.Signer
 		certificate *x509.Certificate
-		at          time.Time
 		says        string
 	}{
-		"another certificate": {secureboottest.Key(t, 2048), other, secureboottest.Epoch, "does not match the key"},
-		"weak":                {weak, secureboottest.Certificate(t, weak), secureboottest.Epoch, "1024 bits"},
-		"elliptic curve":      {curve, secureboottest.Certificate(t, curve), secureboottest.Epoch, "requires an RSA key"},
-		"expired":             {key, other, secureboottest.Epoch.AddDate(20, 0, 0), "the certificate expired on"},
-		"another usage":       {key, &usage, secureboottest.Epoch, "digitalSignature"},
+		"another certificate": {secureboottest.Key(t, 2048), other, "does not match the key"},
+		"weak":                {weak, secureboottest.Certificate(t, weak), "1024 bits"},
+		"elliptic curve":      {curve, secureboottest.Certificate(t, curve), "requires an RSA key"},
+		"another usage":       {key, &usage, "digitalSignature"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := secureboot.New(tt.key, tt.certificate, tt.at); err == nil || !strings.Contains(hints.Render(err), tt.says) {
+			if _, err := secureboot.New(tt.key, tt.certificate); err == nil || !strings.Contains(hints.Render(err), tt.says) {
 				t.Errorf("got %v, want an error that says %q", err, tt.says)
 			}
 		})

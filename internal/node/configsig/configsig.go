@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/carenewal"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 )
 
@@ -116,6 +117,9 @@ func pathTo(cas []byte, chain []*x509.Certificate) ([]*x509.Certificate, error) 
 	roots, err := certificates.Parse(cas)
 	if err != nil {
 		return nil, err
+	}
+	for _, renewed := range carenewal.In(chain, roots) {
+		options.Roots.AddCert(renewed)
 	}
 	var errs []error
 	for _, c := range slices.Concat(chain, roots) {

@@ -1,12 +1,14 @@
 package nodeclient
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 )
@@ -45,7 +47,20 @@ func (s *Session) certificateFor(address string) *tls.Certificate {
 		all = reissued.(*tls.Certificate)
 	}
 	each := alternatives(all)
-	return each[s.choiceFor(address)%len(each)]
+	return s.withIssuer(each[s.choiceFor(address)%len(each)])
+}
+
+func (s *Session) withIssuer(own *tls.Certificate) *tls.Certificate {
+	isIssuer := func(ca *x509.Certificate) bool {
+		return own.Leaf != nil && bytes.Equal(ca.RawSubject, own.Leaf.RawIssuer)
+	}
+	i := slices.IndexFunc(s.Issuers, isIssuer)
+	if i < 0 {
+		return own
+	}
+	chain := *own
+	chain.Certificate = append(slices.Clone(own.Certificate), s.Issuers[i].Raw)
+	return &chain
 }
 
 // greetWithAnyCertificate begins with the certificate that the node has last accepted.

@@ -25,6 +25,9 @@ type Session struct {
 	AcceptExpired bool
 	// Reissue returns a certificate that is valid both now and at a node's time. It may be nil.
 	Reissue func(nodeTime time.Time) (tls.Certificate, error)
+	// Issuers are the newest certificates of the operators' CAs. The client presents that of its issuer, because a node's own
+	// copy may have expired. It may be empty.
+	Issuers []*x509.Certificate
 	// ReadOnly leaves the context file as it is.
 	ReadOnly bool
 	// Connect opens a new connection to a server's API; nil: [link.Connect].

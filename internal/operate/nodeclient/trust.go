@@ -15,6 +15,14 @@ import (
 
 var errUnverified = errors.New("cannot verify the node")
 
+// wrongDates is the reason for a node that is new to the context, and whose certificate is valid at another time.
+type wrongDates struct{ error }
+
+func (e wrongDates) Unwrap() error { return e.error }
+
+// HasOnlyWrongDates reports whether a request has failed only for lack of [Session.AcceptExpired].
+func HasOnlyWrongDates(err error) bool { return errors.As(err, new(wrongDates)) }
+
 // verify accepts a node whose key is endorsed by a valid certificate of the cluster's CA for its address, or whose key
 // the context knows. A known key counts at any address, because a node keeps its key when its address changes.
 func (s *Session) verify(address string, chain []*x509.Certificate) error {
@@ -40,8 +48,11 @@ func (s *Session) verify(address string, chain []*x509.Certificate) error {
 	} else if errors.As(why, new(x509.HostnameError)) {
 		hint = "use a name of the certificate as the node's address, or with imagebuild node context set --server-name; or " + hint
 	}
-	if slices.ContainsFunc(known, func(e Entry) bool { return e.Address == address && e.Key != "" }) {
+	hadOtherKey := slices.ContainsFunc(known, func(e Entry) bool { return e.Address == address && e.Key != "" })
+	if hadOtherKey {
 		why = fmt.Errorf("%w, and its key is not the one that this address had before", why)
+	} else if onlyDates {
+		why = wrongDates{why}
 	}
 	return hints.With(fmt.Errorf("%w: %w", errUnverified, why), hint)
 }

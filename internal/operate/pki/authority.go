@@ -31,28 +31,41 @@ type CA struct {
 	Key         crypto.Signer
 	// Earlier are the CAs that it has replaced, the newest first.
 	Earlier []CA
+
+	isRevived bool // see [CA.revived]
 }
 
 // CheckExpiry returns an error if the CA has expired. The error calls it "the CA " + which.
 func (ca CA) CheckExpiry(which string) error {
-	end := ca.Certificate.NotAfter
-	if !time.Now().After(end) {
+	if !ca.hasExpired() {
 		return nil
 	}
-	return hints.With(fmt.Errorf("the CA %s expired on %s", which, end.Format(time.DateOnly)),
-		"check this computer's clock; no command changes a CA that has expired: see imagebuild help known-issues")
+	return hints.With(fmt.Errorf("the CA %s expired on %s", which, ca.Certificate.NotAfter.Format(time.DateOnly)), expiredHint)
+}
+
+const expiredHint = "check this computer's clock; if it is right, renew the CA: see imagebuild help expired-ca"
+
+// CheckStored returns an error if the CA has expired, and has been renewed only in memory. No node trusts that certificate.
+func (ca CA) CheckStored() error {
+	if !ca.isRevived {
+		return nil
+	}
+	return hints.With(fmt.Errorf("the CA %q has expired", ca.Certificate.Subject.CommonName), expiredHint)
 }
 
 // New makes a CA for operators.
-func New(name string, notAfter time.Time) (Pair, error) { return newCA(name, notAfter, 0) }
+func New(name string, notAfter time.Time) (Pair, error) {
+	return newCA(pkix.Name{CommonName: name}, notAfter, 0)
+}
 
 // newCA makes a CA that allows some levels of CAs below it. It is valid since 1970, so that it can issue a certificate
 // for a node whose clock is far behind.
-func newCA(name string, notAfter time.Time, levels int) (Pair, error) {
-	if err := checkName(name); err != nil {
+func newCA(subject pkix.Name, notAfter time.Time, levels int) (Pair, error) {
+	if err := checkName(subject.CommonName); err != nil {
 		return Pair{}, err
 	}
-	template := caTemplate(name, notAfter, levels)
+	template := caTemplate("", notAfter, levels)
+	template.Subject = subject
 	return withNewKey(func(key crypto.Signer) (*x509.Certificate, error) {
 		id, err := usualKeyID(key.Public())
 		if err != nil {

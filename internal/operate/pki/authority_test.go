@@ -2,6 +2,7 @@ package pki
 
 import (
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"net"
 	"net/url"
 	"os"
@@ -77,7 +78,7 @@ func TestCAThatCannotServeAClusterIsRefused(t *testing.T) {
 
 func TestKeyInThePublicFileIsRefused(t *testing.T) {
 	t.Chdir(t.TempDir())
-	pair := must.Get(newCA("own", time.Now().Add(time.Hour), 1))
+	pair := must.Get(newCA(pkix.Name{CommonName: "own"}, time.Now().Add(time.Hour), 1))
 	must.Get(pair.Write(RootCertificateFile, false))
 	must.Get(pair.Write(RootKeyFile, false))
 	_, _, err := CreateRoot(".", "new", Scope{Domains: []string{"vault.test"}}, time.Now().Add(time.Hour))
@@ -95,8 +96,28 @@ func TestExpiredCAIsNotSentToAChangeOfTheCA(t *testing.T) {
 
 	_, err := OpenRoot(".")
 
-	if err == nil || !strings.Contains(err.Error(), "expired on") || !strings.HasSuffix(hints.Render(err), "imagebuild help known-issues") {
+	if err == nil || !strings.Contains(err.Error(), "expired on") || !strings.HasSuffix(hints.Render(err), "imagebuild help expired-ca") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestCreatingAnExpiredCAAgainRenewsIt(t *testing.T) {
+	dir := t.TempDir()
+	nodes := Scope{Domains: []string{"vault.test"}}
+	past := time.Now().Add(-time.Hour)
+	future := time.Now().AddDate(1, 0, 0)
+	for _, files := range [][2]string{{RootCertificateFile, RootKeyFile}, {CertificateFile, KeyFile}} {
+		must.Get(store(must.Get(NewRoot("own", past)), filepath.Join(dir, files[0]), filepath.Join(dir, files[1])))
+	}
+	before := must.Get(OpenOperators(dir))
+
+	operators, created, err := Create(dir, "own", future)
+	must.NoError(t, err)
+	root, _, err := CreateRoot(dir, "own", nodes, future)
+	must.NoError(t, err)
+
+	if created || !before.HasKeyOf(operators) || operators.NotAfter.Before(time.Now()) || root.hasExpired() {
+		t.Errorf("created: %t; the CAs end on %s and %s", created, operators.NotAfter, root.Certificate.NotAfter)
 	}
 }
 

@@ -35,6 +35,7 @@ const (
 )
 
 // Create makes a CA for operators in a directory. If the directory already has one, Create keeps it and reports false.
+// It renews that CA if it has expired.
 func Create(dir, name string, notAfter time.Time) (cert *x509.Certificate, created bool, err error) {
 	fresh, err := New(name, notAfter)
 	if err != nil {
@@ -42,6 +43,9 @@ func Create(dir, name string, notAfter time.Time) (cert *x509.Certificate, creat
 	}
 	created, err = store(fresh, filepath.Join(dir, CertificateFile), filepath.Join(dir, KeyFile))
 	if err != nil {
+		return nil, false, err
+	}
+	if err := renewIfExpired(filepath.Join(dir, CertificateFile), keyfile.Find(filepath.Join(dir, KeyFile)), notAfter); err != nil {
 		return nil, false, err
 	}
 	ca, err := OpenOperators(dir)
@@ -109,7 +113,7 @@ func open(certificatePath, keyPath string) (CA, error) {
 	}
 	for _, cert := range all {
 		if cert.IsCA && keyring.Certifies(cert, key.Public()) {
-			return CA{Certificate: cert, Key: key}, nil
+			return CA{Certificate: cert, Key: key}.revived(keyPath)
 		}
 	}
 	return CA{}, fmt.Errorf("%s contains no CA certificate for the key in %s", certificatePath, keyPath)

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/carenewal"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
@@ -40,7 +41,12 @@ const levelsBelowRoot = 1
 
 // NewRoot makes a cluster's CA in memory. See also [CA.Constrained].
 func NewRoot(name string, notAfter time.Time) (Pair, error) {
-	return newCA(name, notAfter, levelsBelowRoot)
+	return newCA(pkix.Name{CommonName: name}, notAfter, levelsBelowRoot)
+}
+
+// NewNextRoot is [NewRoot] for the CA to which a cluster's directory changes. The login roles will trust a login CA instead.
+func NewNextRoot(name string, notAfter time.Time) (Pair, error) {
+	return newCA(pkix.Name{CommonName: name, OrganizationalUnit: []string{roles.NoLoginsUnit}}, notAfter, levelsBelowRoot)
 }
 
 // constrained is [CA.Constrained] for a pair.
@@ -77,7 +83,8 @@ func ImportRoot(certificatePath, keyPath string) (Pair, error) {
 }
 
 // CreateRoot makes a cluster's CA in a directory. If the directory already has one, even one of another program,
-// CreateRoot keeps it and reports false. The CA has name constraints only if the domains of its logins are known.
+// CreateRoot keeps it and reports false, and renews it if it has expired. The CA has name constraints only if the domains of its
+// logins are known.
 func CreateRoot(dir, name string, nodes Scope, notAfter time.Time, logins ...string) (root *Root, created bool, err error) {
 	if len(nodes.Domains) == 0 {
 		return nil, false, errNoDomain
@@ -99,6 +106,9 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time, logins ...str
 	}
 	created, err = store(fresh, filepath.Join(dir, RootCertificateFile), filepath.Join(dir, RootKeyFile))
 	if err != nil {
+		return nil, false, err
+	}
+	if err := renewIfExpired(filepath.Join(dir, RootCertificateFile), keyfile.Find(filepath.Join(dir, RootKeyFile)), notAfter); err != nil {
 		return nil, false, err
 	}
 	if err := nodes.write(dir); err != nil {
@@ -155,9 +165,11 @@ func checkRoot(ca *x509.Certificate) error {
 	return nil
 }
 
-// IsTrustedBy reports whether some CA certificates in PEM contain the root.
+// IsTrustedBy reports whether some CA certificates in PEM contain the root, with any dates.
 func (r *Root) IsTrustedBy(cas []byte) bool {
-	return certificates.VerifyAtAnyDate([]*x509.Certificate{r.Certificate}, certificates.Pool(cas), "") == nil
+	trusted, _ := certificates.Parse(cas) // The pool is empty then too.
+	return carenewal.IsAmong(r.Certificate, trusted) ||
+		certificates.VerifyAtAnyDate([]*x509.Certificate{r.Certificate}, certificates.Pool(cas), "") == nil
 }
 
 // template returns a certificate for servers and clients that does not outlive the root.

@@ -100,7 +100,7 @@ func OpenFile(path string) (CA, error) {
 		all = append(all, ca)
 	}
 	all[0].Succeed(all[1:]...)
-	return all[0], nil
+	return all[0].revived(path)
 }
 
 // bridges returns a certificate from each earlier CA, for a node or a restored server that still trusts only that CA. For

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net"
 	"net/url"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/safeurl"
@@ -88,6 +87,6 @@ func bootSigner(dir clusterdir.Directory) (*secureboot.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	signer, err := secureboot.New(key, certificate, time.Now())
+	signer, err := secureboot.New(key, certificate)
 	return &signer, err
 }

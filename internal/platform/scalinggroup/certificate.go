@@ -17,8 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-// The shared certificate is renewed after half of its life, because only a run of up can do that.
-const certificateLife = 365 * 24 * time.Hour
+// The shared certificate lasts as long as the root CA. Only up can renew it, and the group replaces machines whether or not
+// anybody runs that command. The members fall back on it too when the intermediate CA has expired.
+const certificateLife = pki.DirectoryCALifetime
 
 // certificateIsDue is also true if a file cannot be read, which the renewal then reports.
 func (s *Provider) certificateIsDue(n record) bool {

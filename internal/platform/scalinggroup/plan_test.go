@@ -241,11 +241,28 @@ func TestFirstNodesKeepTheirFileUntilSomethingElseChanges(t *testing.T) {
 	expect(s.view.Nodes[0], memberConfig+"server {}")
 }
 
-func TestSharedCertificateIsRenewedAfterHalfItsLife(t *testing.T) {
+func TestSharedCertificateNeedsNoRunOfUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newCluster(t, "a1", "b1", "c1")
+		shared := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
+		root := must.Get(pki.OpenRoot(s.run.Dir.Path(clusterdir.KeysDir)))
+		if !shared.Leaf.NotAfter.Equal(root.Certificate.NotAfter) {
+			t.Errorf("the certificate ends on %s, and the root CA on %s", shared.Leaf.NotAfter, root.Certificate.NotAfter)
+		}
+		time.Sleep(time.Until(root.Certificate.NotAfter) - time.Hour)
+		if got := summary(s.plan()); got != "" {
+			t.Errorf("the plan is %q", got)
+		}
+	})
+}
+
+func TestSharedCertificateOfOneYearIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newCluster(t, "a1", "b1", "c1")
 		first := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
-		time.Sleep(certificateLife/2 + time.Hour)
+		root := must.Get(pki.OpenRoot(s.run.Dir.Path(clusterdir.KeysDir)))
+		first.Leaf = must.Get(root.SignNode(first.Leaf.PublicKey, first.Leaf.DNSNames, 365*24*time.Hour))
+		s.updateRecord(func(n *record) { n.Certificate = string(root.Chain(first.Leaf)) })
 		must.NoError(t, s.plan().PowerOn[0].Do(t.Context()))
 		second := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
 		if got := summary(s.plan()); got != "" || !second.Leaf.NotAfter.After(first.Leaf.NotAfter) {

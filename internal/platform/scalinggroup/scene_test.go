@@ -125,7 +125,7 @@ func newScene(t *testing.T) *scene {
 		must.NoError(t, writeFile(dir, name, content))
 	}
 	scope := pki.Scope{Domains: []string{"example.net"}, Networks: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}
-	_, _, err := pki.CreateRoot(dir.Path(clusterdir.KeysDir), "prod", scope, time.Now().Add(10*certificateLife))
+	_, _, err := pki.CreateRoot(dir.Path(clusterdir.KeysDir), "prod", scope, time.Now().Add(pki.DirectoryCALifetime))
 	must.NoError(t, err)
 	must.NoError(t, s.open().storeCertificate(t.Context()))
 	s.updateRecord(func(n *record) { n.RootHash = "current" })

@@ -54,7 +54,7 @@ func (c *Config) checkKeys(wrong *packer.Errors) {
 func (c *Config) readKeys(spec *image.Spec) error {
 	var wrong packer.Errors
 	if b := c.SecureBoot; b != nil {
-		spec.SecureBoot = b.identity(spec, &wrong)
+		spec.SecureBoot = b.identity(&wrong)
 		spec.Firmware = b.firmware(&wrong)
 	}
 	if b := c.PCRPolicy; b != nil {
@@ -72,7 +72,7 @@ func (c *Config) readKeys(spec *image.Spec) error {
 	return wrong.Err()
 }
 
-func (b *SecureBootConfig) identity(spec *image.Spec, wrong *packer.Errors) *secureboot.Identity {
+func (b *SecureBootConfig) identity(wrong *packer.Errors) *secureboot.Identity {
 	key, keyErr := sign.OpenKey(b.Key)
 	if keyErr != nil {
 		wrong.Add("secure_boot.key", "%w", keyErr)
@@ -90,7 +90,7 @@ func (b *SecureBootConfig) identity(spec *image.Spec, wrong *packer.Errors) *sec
 	if keyErr != nil {
 		return nil
 	}
-	identity, err := secureboot.New(key, certificate, spec.Epoch)
+	identity, err := secureboot.New(key, certificate)
 	if err != nil {
 		wrong.Add("secure_boot", "%w", err)
 		return nil

@@ -54,6 +54,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 		return c.Report
 	}
 	c.due = comparison.Of(ctx, r, v)
+	c.checkOverdue(ctx)
 	c.checkGroup(ctx)
 	c.checkNodes(ctx)
 	c.checkBlocked()

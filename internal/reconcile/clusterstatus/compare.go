@@ -15,7 +15,7 @@ import (
 
 func (c *collector) reportDifferences(ctx context.Context) {
 	c.Tasks = append(c.Tasks, c.due.Contradictions.Tasks(c.run.Dir)...)
-	for _, step := range slices.Concat(c.due.Keys, c.due.Restated, c.due.AgentPolicy) {
+	for _, step := range slices.Concat(c.due.Keys, c.due.Renewals, c.due.Restated, c.due.AgentPolicy) {
 		c.differs("%s", step.Title)
 	}
 	c.reportImage()

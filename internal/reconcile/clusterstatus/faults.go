@@ -21,7 +21,7 @@ func (c *collector) reportUnanswered(ctx context.Context, faults clusterdir.Diag
 	var unreachable, refusing []clusterdir.Node
 	for _, n := range c.view.Nodes {
 		switch {
-		case n.Answers(), c.isOldServer(n), c.view.IsLeftOut(n), c.view.IsDismissed(n), len(faults.Of(n)) > 0:
+		case n.Answers(), c.isOldServer(n), c.view.IsLeftOut(n), c.view.IsDismissed(n), len(faults.Of(n)) > 0, n.IsUnrecognized():
 		case n.IsUnreachable():
 			unreachable = append(unreachable, n)
 		default:
@@ -31,12 +31,13 @@ func (c *collector) reportUnanswered(ctx context.Context, faults clusterdir.Diag
 	if len(refusing) > 0 {
 		c.cannot("This computer gets no status from "+clusterdir.List(refusing), refusing[0].Err)
 	}
+	isExplained := len(refusing)+len(faults)+len(c.view.Location.Dismissed) > 0 || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsUnrecognized)
 	switch {
 	case len(unreachable) > 0:
 		first := unreachable[0]
 		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s. The command below starts what is switched off; %s",
 			clusterdir.List(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(ctx, c.view, first)), c.up())
-	case c.State == Silent && len(refusing)+len(faults)+len(c.view.Location.Dismissed) == 0:
+	case c.State == Silent && !isExplained:
 		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
 	}
 }

@@ -33,6 +33,8 @@ type Result struct {
 	// Only an admin can find these.
 	Signatures                []string // that the root CA has to make
 	AgentPolicy, Provisioners []clusterdir.Step
+	// Renewals are for the directory's CAs that end soon.
+	Renewals []clusterdir.Step
 
 	Failed Failures
 	// Doubts say what else could not be checked. They stop no run, because the run may be what repairs the admins' login.
@@ -64,6 +66,7 @@ func planAccess(r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error)
 func Of(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Result {
 	var c Result
 	c.Keys, c.Failed.Keys = planAccess(r, v)
+	c.Renewals = renewals(r, v)
 	if restater, repeatsKeys := r.Provider.(keyRestater); repeatsKeys {
 		c.Restated, c.Failed.Restated = restater.RestateKeys()
 	}

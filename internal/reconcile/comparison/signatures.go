@@ -22,14 +22,19 @@ func CanBeSigned(n clusterdir.Node) bool {
 	return n.Answers() && n.Status.Certificate != nil && !n.IsLocked()
 }
 
+// NewSigner opens the directory's root CA, for an admin.
+func NewSigner(r *clusterdir.Run) (certify.Signer, error) {
+	root, err := derived.FactsOf(r).OpenRoot(r.Dir)
+	return certify.Signer{Root: root, Mount: cmp.Or(r.Provider.Cluster().AuthMount, "cert"), Say: r.Say}, err
+}
+
 // PlanSignatures does what imagebuild certificate sign does before it asks. It finds none unless the person is an admin.
 func PlanSignatures(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (s Signatures, err error) {
-	s.Signer = certify.Signer{Mount: cmp.Or(r.Provider.Cluster().AuthMount, "cert"), Say: r.Say}
 	certified := v.Select(CanBeSigned)
 	if len(certified) == 0 || !r.IsAdmin() {
 		return s, nil
 	}
-	s.Signer.Root, err = derived.FactsOf(r).OpenRoot(r.Dir)
+	s.Signer, err = NewSigner(r)
 	if err != nil {
 		return s, err
 	}

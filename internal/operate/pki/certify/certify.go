@@ -54,6 +54,9 @@ type Plan struct {
 // Plan examines the nodes and the cluster, and changes nothing.
 func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	p := Plan{members: selection.Members, Cross: s.Root.Cross}
+	if err := s.Root.CheckStored(); err != nil {
+		return p, err
+	}
 	for _, n := range p.members {
 		if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
 			return p, err

@@ -13,7 +13,7 @@ import (
 func trusting(t testing.TB) *SecureBoot {
 	t.Helper()
 	key := secureboottest.Key(t, 2048)
-	id, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
+	id, err := secureboot.New(key, secureboottest.Certificate(t, key))
 	if err != nil {
 		t.Fatal(err)
 	}
