@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,11 +38,27 @@ func (u *up) planLogins(ctx context.Context, v clusterdir.View) (*plan, error) {
 	if lockout.LoginsHaveExpired(ctx, u.Run, v) {
 		return u.planAlone(v, clusterdir.Step{Title: comparison.ExpiredLogins, Do: u.renewLogins}, warnings...)
 	}
-	if open := v.Select(allowsGenerateRoot); len(open) > 0 {
-		title := "Restart the server of " + clusterdir.List(open) + ", one at a time, so that a root token needs a login again."
-		return u.planAlone(v, clusterdir.Step{Title: title, Do: u.closeGenerateRoot}, warnings...)
+	open := v.Select(allowsGenerateRoot)
+	if len(open) == 0 || !u.canLogIn(ctx, v) {
+		return nil, nil
 	}
-	return nil, nil
+	title := "Restart the server of " + clusterdir.List(open) + ", one at a time, so that a root token needs a login again."
+	return u.planAlone(v, clusterdir.Step{Title: title, Do: u.closeGenerateRoot}, warnings...)
+}
+
+func (u *up) canLogIn(ctx context.Context, v clusterdir.View) bool {
+	login, err := u.Access.Login(ctx, v, clusterdir.AdminLogin)
+	if err == nil {
+		login.Close()
+	}
+	return err == nil
+}
+
+// mayInterrupt includes the first node of a restore, which no other can join before the roles work.
+func (u *up) mayInterrupt(v clusterdir.View) bool {
+	record, _ := u.Dir.Record() // The next plan reports a damaged file.
+	isAloneAfterRestore := record.Restore != clusterdir.Restore{} && len(v.Select(clusterdir.Node.Serves)) == 1
+	return isAloneAfterRestore || u.cannotSpareNode(v)
 }
 
 func (u *up) renewLogins(ctx context.Context) error {
@@ -71,7 +88,7 @@ func (u *up) openGenerateRoot(ctx context.Context, v clusterdir.View) (clusterdi
 	if len(closed) == 0 {
 		return v, nil
 	}
-	changes, err := u.runner().PlanGenerateRoot(ctx, clusterdir.Clients(closed), u.cannotSpareNode(v)).Apply(ctx)
+	changes, err := u.runner().PlanGenerateRoot(ctx, clusterdir.Clients(closed), u.mayInterrupt(v)).Apply(ctx)
 	return u.afterRestarts(ctx, closed, changes, err)
 }
 
@@ -81,7 +98,7 @@ func (u *up) closeGenerateRoot(ctx context.Context) error {
 		return err
 	}
 	open := v.Select(allowsGenerateRoot)
-	turn := nodeops.Turn{Operation: operator.Restart, RiskQuorum: u.cannotSpareNode(v)}
+	turn := nodeops.Turn{Operation: operator.Restart, RiskQuorum: u.mayInterrupt(v)}
 	changes, err := u.runner().InTurn(ctx, clusterdir.Clients(open), turn)
 	_, err = u.afterRestarts(ctx, open, changes, err)
 	return err
@@ -149,12 +166,10 @@ func (u *up) useRootToken(ctx context.Context, v clusterdir.View, person *holder
 	waiting, _ := holder.Outstanding(ctx, clusterdir.Clients(v.Select(clusterdir.Node.Answers))) // One node has the token.
 	isRootToken := func(e keyshares.Envelope) bool { return e.Kind == keyshares.RootToken }
 	waiting = slices.DeleteFunc(waiting, func(k holder.PendingShare) bool { return !isRootToken(k.Envelope) })
-	if _, err := person.Fetch(ctx, waiting); err != nil {
-		return err
-	}
+	_, notFetched := person.Fetch(ctx, waiting) // The background unsealer may have been quicker.
 	envelope, token, err := person.Newest(isRootToken)
 	if err != nil {
-		return errNoRootToken
+		return cmp.Or(notFetched, errNoRootToken)
 	}
 	server, err := u.Access.Server(v)
 	if err != nil {
