@@ -1,6 +1,16 @@
 package clusterdir
 
-import "github.com/strongroom/strongroom/internal/operate/nodeclient"
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// AllowsGenerateRoot reports whether the node's server lets the key holders generate a root token without a login.
+func (n Node) AllowsGenerateRoot() bool {
+	return n.Answers() && slices.Contains(n.Status.Notices, node.GenerateRootNotice)
+}
 
 // IsUnrecognized reports whether this computer has never reached the node, and the node's certificate has expired.
 func (n Node) IsUnrecognized() bool { return !n.Answers() && nodeclient.HasOnlyWrongDates(n.Err) }

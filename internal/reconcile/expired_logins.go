@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -26,10 +25,6 @@ import (
 // This file renews login roles that have expired. The server then accepts nothing but a root token, which only the key
 // holders can approve. Each step finds out how far an earlier run has come.
 
-func allowsGenerateRoot(n clusterdir.Node) bool {
-	return n.Answers() && slices.Contains(n.Status.Notices, node.GenerateRootNotice)
-}
-
 func (u *up) planLogins(ctx context.Context, v clusterdir.View) (*plan, error) {
 	if !u.hasUntriedLogins() || !v.IsEstablished() || v.Tear().CheckStop() != nil {
 		return nil, nil
@@ -38,12 +33,11 @@ func (u *up) planLogins(ctx context.Context, v clusterdir.View) (*plan, error) {
 	if lockout.LoginsHaveExpired(ctx, u.Run, v) {
 		return u.planAlone(v, clusterdir.Step{Title: comparison.ExpiredLogins, Do: u.renewLogins}, warnings...)
 	}
-	open := v.Select(allowsGenerateRoot)
+	open := v.Select(clusterdir.Node.AllowsGenerateRoot)
 	if len(open) == 0 || !u.canLogIn(ctx, v) {
 		return nil, nil
 	}
-	title := "Restart the server of " + clusterdir.List(open) + ", one at a time, so that a root token needs a login again."
-	return u.planAlone(v, clusterdir.Step{Title: title, Do: u.closeGenerateRoot}, warnings...)
+	return u.planAlone(v, clusterdir.Step{Title: comparison.DescribeRestart(open), Do: u.closeGenerateRoot}, warnings...)
 }
 
 func (u *up) canLogIn(ctx context.Context, v clusterdir.View) bool {
@@ -84,7 +78,7 @@ func (u *up) renewLogins(ctx context.Context) error {
 
 // openGenerateRoot restarts all servers that serve, because any of them may become the active one.
 func (u *up) openGenerateRoot(ctx context.Context, v clusterdir.View) (clusterdir.View, error) {
-	closed := v.Select(func(n clusterdir.Node) bool { return n.Serves() && !allowsGenerateRoot(n) })
+	closed := v.Select(func(n clusterdir.Node) bool { return n.Serves() && !n.AllowsGenerateRoot() })
 	if len(closed) == 0 {
 		return v, nil
 	}
@@ -97,7 +91,7 @@ func (u *up) closeGenerateRoot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	open := v.Select(allowsGenerateRoot)
+	open := v.Select(clusterdir.Node.AllowsGenerateRoot)
 	turn := nodeops.Turn{Operation: operator.Restart, RiskQuorum: u.mayInterrupt(v)}
 	changes, err := u.runner().InTurn(ctx, clusterdir.Clients(open), turn)
 	_, err = u.afterRestarts(ctx, open, changes, err)

@@ -21,6 +21,11 @@ func DescribeExpired(nodes []clusterdir.Node) string {
 	return "Sign for " + clusterdir.List(nodes) + ", because the present certificate has expired."
 }
 
+// DescribeRestart describes the end of that repair.
+func DescribeRestart(nodes []clusterdir.Node) string {
+	return "Restart the server of " + clusterdir.List(nodes) + ", one at a time, so that a root token needs a login again."
+}
+
 // Overdue describes the first thing that has expired and keeps an admin from logging in, or returns "". up repairs that
 // before it compares anything else.
 func Overdue(ctx context.Context, r *clusterdir.Run, v clusterdir.View) string {
@@ -35,6 +40,9 @@ func Overdue(ctx context.Context, r *clusterdir.Run, v clusterdir.View) string {
 	}
 	if lockout.LoginsHaveExpired(ctx, r, v) {
 		return ExpiredLogins
+	}
+	if open := v.Select(clusterdir.Node.AllowsGenerateRoot); len(open) > 0 && keys.PastRenewals(r.Dir).MayHaveLapsed() {
+		return DescribeRestart(open)
 	}
 	return ""
 }
