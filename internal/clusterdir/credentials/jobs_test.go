@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
-	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -42,10 +42,8 @@ func TestJobGetsALastingCertificateAndNoKey(t *testing.T) {
 		}
 
 		own := leafOf(job.certificate)
-		cas, _, err := pki.ReadCertificates(m.dir.Path(clusterdir.OperatorCA))
-		must.NoError(t, err)
-		if got := operator.ClientOf(own).Role; got != onNodes || !own.NotAfter.Equal(cas[0].NotAfter) {
-			t.Errorf("a %s is a %s until %s, want a %s until %s", role, got, own.NotAfter, onNodes, cas[0].NotAfter)
+		if got := operator.ClientOf(own).Role; got != onNodes || time.Until(own.NotAfter).Round(year) != 10*year {
+			t.Errorf("a %s is a %s until %s, want a %s for ten years", role, got, own.NotAfter, onNodes)
 		}
 
 		m.remove("keys/" + string(role) + "s/dave.pub")

@@ -99,7 +99,7 @@ func TestRemovalRevokesEveryCertificate(t *testing.T) {
 	first := serial()
 	soon := time.Now().Add(time.Hour).Format(`"expires": "` + time.RFC3339)
 	m.write("keys/grants.json", regexp.MustCompile(`"expires": "[^"]*`).ReplaceAllString(m.read("keys/grants.json"), soon))
-	m.apply("Renew the certificate of the holder carol", "Renew the certificate of the reader ci")
+	m.apply("Renew the certificate of the holder carol", "Renew the certificate of the reader ci", "Renew the certificate of Prometheus")
 	second := serial()
 	m.remove("keys/holders/carol.pub")
 	m.apply("stays valid until imagebuild rekey")

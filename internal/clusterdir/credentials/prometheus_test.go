@@ -26,7 +26,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
-	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -86,8 +85,8 @@ func TestPrometheusScrapesWithTheGeneratedJobs(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t, usualKeys())
 	own := m.prometheusKey()
-	if cas, _, _ := pki.ReadCertificates(m.dir.Path(clusterdir.OperatorCA)); !own.Leaf.NotAfter.Equal(cas[0].NotAfter) {
-		t.Errorf("the certificate ends on %s, before its CA", own.Leaf.NotAfter)
+	if time.Until(own.Leaf.NotAfter).Round(year) != 10*year {
+		t.Errorf("the certificate ends on %s, want ten years", own.Leaf.NotAfter)
 	}
 	if role := operator.ClientOf(own.Leaf).Role; role != operator.Reader {
 		t.Errorf("Prometheus has the role %q", role)

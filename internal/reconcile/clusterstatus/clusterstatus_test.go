@@ -275,10 +275,10 @@ var situations = []struct {
 	}, Serving, 1, []string{"backup 3 days ago", "restored, but not decrypted"}},
 	{"expiring CA", func(c *cluster) {
 		c.write(clusterdir.ClusterCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
-	}, Serving, 1, []string{"keys/ca.pem in 4 days", "imagebuild help change-root-ca"}},
+	}, Serving, 1, []string{"keys/ca.pem in 4 days", "an admin renews it with"}},
 	{"expiring operators' CA", func(c *cluster) {
 		c.write(clusterdir.OperatorCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
-	}, Serving, 2, []string{clusterdir.OperatorCA + " in 4 days", "imagebuild help change-root-ca", "Give Prometheus"}},
+	}, Serving, 2, []string{clusterdir.OperatorCA + " in 4 days", "an admin renews it with", "Give Prometheus"}},
 	{"half applied", func(c *cluster) {
 		c.Nodes[1].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
 		c.Nodes[2].Status.ConfigDigest = "old"
