@@ -116,7 +116,7 @@ func configureOptions() (configure.Options, error) {
 	var interfaces *configure.Interfaces
 	if b.Profile.Layout == distribution.Immutable && b.Profile.Parameters[node.NetworkParameter] != "" {
 		units := &agent.Systemd{}
-		interfaces = &configure.Interfaces{Links: netconf.ReadLinks, Start: units.Start, Restart: units.Restart}
+		interfaces = &configure.Interfaces{Links: netconf.ReadLinks, Delete: netconf.DeleteLink, Start: units.Start, Restart: units.Restart}
 		interfaces.Physical = b.Profile.Platform == "metal"
 	}
 	return configure.Options{

@@ -8,7 +8,7 @@ import (
 
 // Describes reports whether a node is one of the directory's machines.
 func (v View) Describes(n Node) bool {
-	return slices.Contains(v.Location.Nodes, n.Address) || slices.Contains(v.Location.Nodes, n.Host())
+	return n.Destination != "" || slices.Contains(v.Location.Nodes, n.Address) || slices.Contains(v.Location.Nodes, n.Host())
 }
 
 // IsDismissed reports whether a cloud's group no longer counts a node's machine.

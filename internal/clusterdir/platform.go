@@ -66,6 +66,8 @@ type Location struct {
 	Entrances map[string]string `json:"-"`
 	// Tickets are the fingerprints by which nodes without a certificate are recognized, by their entry in Nodes.
 	Tickets map[string]string `json:"-"`
+	// Machines are those of an inventory. A group has none.
+	Machines []Placement `json:"-"`
 }
 
 // Entrance returns the URL under which other programs reach a port of a lab's machine, or of its active node if host is

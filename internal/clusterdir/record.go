@@ -38,6 +38,8 @@ type Record struct {
 	Location Location `json:"location,omitzero"`
 	// Recoveries keeps the machines that a recovery has left out from being started or unsealed while the others are off.
 	Recoveries leftout.Record `json:"recoveries,omitempty"`
+	// Relocations are the addresses that a machine may have, by its MAC address, until its change of address has finished.
+	Relocations map[string][]string `json:"relocations,omitempty"`
 	// Restore is set from the beginning of a restore until up sees the whole cluster serve.
 	Restore Restore `json:"restore,omitzero"`
 	// Teardown is set from the first destruction of imagebuild destroy until the cluster is restored, or serves again.

@@ -25,20 +25,25 @@ type View struct {
 	Nodes []Node
 	// Recoveries merges the records of the nodes, of this computer and of the directory.
 	Recoveries leftout.Record
+	// Relocations are the machines whose change of address has not finished.
+	Relocations []Relocation
 }
 
 // Node is a machine that is a member, or is to become one.
 type Node struct {
 	*nodeclient.Node
 	Name string // of its machine, or else its host
+	// Destination is its machine's address in the inventory, during a [Relocation]. It is empty otherwise.
+	Destination string
 	// Status is nil if Err says why the node could not be asked.
 	Status *operator.NodeStatus
 	Err    error
 }
 
-// Connect opens this person's session, which then also knows the directory's record of recoveries.
+// Connect opens this person's session, which then also knows the directory's record of recoveries, and the addresses
+// that machines may still have.
 func (r *Run) Connect(location Location) (*nodeclient.Session, error) {
-	session, err := r.Access.Connect(r.Provider.Cluster(), location)
+	session, err := r.Access.Connect(r.Provider.Cluster(), location.including(r.placements(location)))
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +60,9 @@ func (r *Run) askNodes(ctx context.Context) (View, error) {
 		return View{}, err
 	}
 	v := View{Location: location}
+	machines := r.placements(location)
 	if len(location.Nodes) == 0 {
+		v.relocate(machines, r.Options.Replace)
 		return v, nil
 	}
 	v.Session, err = r.Connect(location)
@@ -83,6 +90,7 @@ func (r *Run) askNodes(ctx context.Context) (View, error) {
 		}
 		v.Nodes = append(v.Nodes, n)
 	}
+	v.relocate(machines, r.Options.Replace)
 	return v, ctx.Err()
 }
 
@@ -91,6 +99,9 @@ func (n Node) Host() string {
 	host, _, _ := net.SplitHostPort(n.Address)
 	return host
 }
+
+// InventoryAddress returns the address of the node's machine block.
+func (n Node) InventoryAddress() string { return cmp.Or(n.Destination, n.Host()) }
 
 // Answers reports whether the node has sent its status.
 func (n Node) Answers() bool { return n.Status != nil }

@@ -11,6 +11,8 @@ type Action struct {
 	Kind Kind
 	// Stops names the nodes whose servers it may restart or stop, one at a time.
 	Stops []string
+	// StopsCluster means that no node may serve afterwards, so that the cluster cannot keep its lock.
+	StopsCluster bool
 	// Destroys is the machine whose disk is lost. Such an action must pass the [Guard].
 	Destroys *platform.Destruction
 }
@@ -38,6 +40,7 @@ const (
 	kindRestore      Kind = "restore"
 	kindRollout      Kind = "rollout"
 	kindReload       Kind = "reload"
+	kindRelocate     Kind = "relocate"
 )
 
 // privilege is what an action requires.

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // checkContradictions keeps a directory that contradicts itself from creating or destroying machines. It returns that as an
@@ -61,6 +62,11 @@ func (u *up) restoreNodeNames() error {
 func (u *up) updateDerivedFiles(p *plan) error {
 	if !u.mayWrite() || p.blocked != nil {
 		return nil
+	}
+	if relocator, keepsRecords := u.Provider.(platform.Relocator); keepsRecords {
+		if err := relocator.RecordNames(u.Run, p.view); err != nil {
+			return err
+		}
 	}
 	facts := derived.FactsOf(u.Run)
 	if err := facts.UpdateNodeNames(u.Run); err != nil {

@@ -39,7 +39,7 @@ func (u *up) recordEffect(ctx context.Context, planned version, kind Kind) error
 	switch kind {
 	case kindAccess:
 		return u.recordRevision(ctx, planned, revision.History.ConfirmKeys)
-	case kindProvision, kindCreate, kindDestroy, kindRollout, kindReload:
+	case kindProvision, kindCreate, kindDestroy, kindRollout, kindReload, kindRelocate:
 		return u.recordRevision(ctx, planned, revision.History.Confirm)
 	}
 	return nil

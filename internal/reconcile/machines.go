@@ -79,6 +79,9 @@ func (p *machinePlanner) decide() {
 	case p.isGroup() && refusal != nil: // The machines may be those of another cluster.
 	case p.isRestore():
 		refusal = errors.Join(refusal, p.planRestore())
+	case len(p.view.Relocations) > 0: // The listing may take these machines for surplus and for missing ones.
+		refusal = nil
+		p.planRelocation()
 	case p.isLost():
 		refusal = errors.Join(refusal, p.lostError())
 	case p.hasOnlySuccessors():
@@ -105,6 +108,16 @@ func (p *machinePlanner) decide() {
 	}
 	if len(p.plan.PowerOn) > 0 || p.plan.startsMachines() {
 		p.warn(p.listing.BootWarnings...)
+	}
+}
+
+// planRelocation only switches on the machines that keep their addresses.
+func (p *machinePlanner) planRelocation() {
+	for _, m := range p.listing.Machines {
+		_, isRelocating := p.view.RelocationOf(m.Name)
+		if !isRelocating && !m.Surplus && p.checkNotLeftOut(m) == nil {
+			p.powerOn(m)
+		}
 	}
 }
 

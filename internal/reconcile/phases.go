@@ -17,8 +17,9 @@ const (
 	restoring                      // starts one machine from a backup
 	frozen                         // stops no server, because a rekey was torn
 	replacingKeys                  // does nothing else, because the image and node.hcl depend on the new keys
+	relocating                     // gives machines other addresses, because every other change needs to find them
 
-	everyMode = changing | reviving | restoring | frozen | replacingKeys
+	everyMode = changing | reviving | restoring | frozen | replacingKeys | relocating
 )
 
 // phases is the order of every plan. Each phase returns the actions that are due, which are usually none.
@@ -32,7 +33,10 @@ var phases = []struct {
 	{(*planner).lockOut, changing | reviving | replacingKeys},
 	{(*planner).updateAgentPolicy, changing},
 	{(*planner).updateProvisioners, changing},
-	{(*planner).powerOn, changing | reviving | restoring | frozen},
+	{(*planner).powerOn, changing | reviving | restoring | frozen | relocating},
+	{(*planner).backUpBeforeRelocating, relocating},
+	{(*planner).relocate, relocating},
+	{(*planner).awaitRelocated, relocating},
 	{(*planner).bake, changing | reviving | restoring},
 	{(*planner).prepare, changing | restoring},
 	{(*planner).sign, changing | reviving},                    // A reload may need the names of a new intermediate CA.

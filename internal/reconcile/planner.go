@@ -24,10 +24,13 @@ type planner struct {
 	blocked           error
 	established       bool
 	rollouts, reloads []Action
+	reseeds           []Action
 }
 
 // executor is [up], as far as the planner knows it. None of this runs before the plan is carried out.
 type executor interface {
+	relocationSteps
+
 	awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step
 	awaitAllStep() clusterdir.Step
 	awaitOthersStep(someAreBooting bool) clusterdir.Step
@@ -58,6 +61,8 @@ func (p *planner) plan() *plan {
 		return p.planIn(restoring, nil)
 	case torn != nil:
 		return p.planIn(frozen, torn)
+	case len(p.view.Relocations) > 0:
+		return p.planRelocation(blocked)
 	case p.isDown(), blocked != nil:
 		return p.planIn(reviving, errors.Join(p.stale, blocked))
 	}

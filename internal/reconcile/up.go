@@ -336,6 +336,11 @@ func (u *up) do(ctx context.Context, p *plan, i int) error {
 	if err := u.recordAttempt(ctx, p.version); err != nil {
 		return err
 	}
+	if p.actions[i].StopsCluster { // The wait for the cluster opens another lease. Until then, each node refuses a second run.
+		u.closeLease()
+		u.lease = nil
+		return p.guard.Do(ctx, p.actions[i:])
+	}
 	if err := p.guard.Do(ctx, p.actions[i:]); err != nil {
 		return err
 	}

@@ -18,6 +18,8 @@ func (p *planner) warnings(all []Action) []string {
 	switch {
 	case p.mode == replacingKeys:
 		return []string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change. " + commitWarning}
+	case p.mode == relocating:
+		warnings = append(warnings, p.relocationWarnings()...)
 	case p.mode == restoring:
 		warnings = append(warnings, "When the restored node serves, up asks again before it starts the other machines.")
 	case p.mode == reviving && p.isDown():

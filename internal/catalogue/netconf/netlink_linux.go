@@ -37,6 +37,27 @@ func ReadLinks() ([]Link, error) {
 	return k.list(), nil
 }
 
+// DeleteLink deletes a bond or a VLAN, if it exists. It needs CAP_NET_ADMIN.
+func DeleteLink(name string) error {
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
+	if err != nil {
+		return fmt.Errorf("cannot open netlink: %w", err)
+	}
+	defer conn.Close()
+	encoder := netlink.NewAttributeEncoder()
+	encoder.String(unix.IFLA_IFNAME, name)
+	attributes, err := encoder.Encode()
+	if err != nil {
+		return err
+	}
+	header := netlink.Header{Type: unix.RTM_DELLINK, Flags: netlink.Request | netlink.Acknowledge}
+	_, err = conn.Execute(netlink.Message{Header: header, Data: append(make([]byte, unix.SizeofIfInfomsg), attributes...)})
+	if err != nil && !errors.Is(err, unix.ENODEV) {
+		return fmt.Errorf("cannot delete the network interface %s: %w", name, err)
+	}
+	return nil
+}
+
 // kernel collects the answers of rtnetlink(7).
 type kernel struct {
 	links map[int]*Link  // by index

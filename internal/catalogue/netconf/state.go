@@ -22,6 +22,8 @@ type State struct {
 	Network  *Network `json:"network"`            // in effect; never nil
 	Block    *Network `json:"block,omitempty"`    // of node.hcl
 	Platform *Network `json:"platform,omitempty"` // the platform's network data
+	// Changing means that a change has begun, so that the interfaces may be neither as described nor as intended.
+	Changing bool `json:"changing,omitempty"`
 	// Refused says why the platform's network data, or an interface, address or route in them, are not used.
 	Refused string `json:"refused,omitempty"`
 	// Notes list the details of these data that were adapted or left out.

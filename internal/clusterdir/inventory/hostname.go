@@ -11,7 +11,7 @@ func (s SharedHostname) Problem() string {
 }
 
 // SharedHostnames must be called after [Inventory.Check]. They are no mistakes of the file, because such a cluster may
-// run, and a reload cannot rename a node.
+// run.
 func (inv *Inventory) SharedHostnames() []SharedHostname {
 	var all []SharedHostname
 	hostnames := unique{}

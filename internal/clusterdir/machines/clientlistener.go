@@ -42,7 +42,7 @@ func listenerDigests(inv *inventory.Inventory) map[string]string {
 // ClientListenerCredentials returns the values that a node must get together with its node.hcl.
 func (s *Inventory) ClientListenerCredentials(n clusterdir.Node) (credential.Values, error) {
 	for _, m := range s.Written.Machines {
-		if m.Address == n.Host() {
+		if m.Address == n.InventoryAddress() {
 			return s.Written.ClientListenerCredentials(&m)
 		}
 	}

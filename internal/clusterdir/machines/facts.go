@@ -134,10 +134,9 @@ func (s *Inventory) compareNetwork(m inventory.Machine) derived.Differences {
 		"%s would use DHCP, while other machines have network blocks of their own", m.Name)}
 }
 
-// compareHostnames only warns once the cluster has started, because a reload cannot rename a node.
+// compareHostnames only warns once the cluster has started, because its nodes work all the same.
 func (s *Inventory) compareHostnames() derived.Differences {
-	const fix = "delete hostname, so that each node gets the name of its machine, or give each its own; " +
-		"a node that has started must then be replaced"
+	const fix = "delete hostname, so that each node gets the name of its machine, or give each its own"
 	var all derived.Differences
 	for _, shared := range s.Written.SharedHostnames() {
 		for _, effect := range []derived.Effect{derived.BlocksFirstStart, derived.NeedsEdit} {

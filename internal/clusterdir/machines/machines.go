@@ -4,16 +4,20 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
@@ -115,6 +119,34 @@ func (s *Inventory) Locate(context.Context, *clusterdir.Run) (clusterdir.Locatio
 	for _, m := range s.Written.Machines {
 		location.Nodes = append(location.Nodes, m.Address)
 		location.Names[m.Address] = m.Name
+		location.Machines = append(location.Machines, placementOf(m))
 	}
 	return location, nil
+}
+
+func placementOf(m inventory.Machine) clusterdir.Placement {
+	p := clusterdir.Placement{Name: m.Name, MAC: m.MAC, Address: m.Address, RaftHost: node.Host(fixedURL(m.Config.ClusterAddr))}
+	p.CertifiedNames, _ = m.Config.FixedNames()
+	if m.Config.Network == nil {
+		return p
+	}
+	isOwn := func(prefix netip.Prefix) bool { return prefix.Addr().String() == m.Address }
+	p.IsStatic = slices.ContainsFunc(m.Config.Network.Interfaces(), func(link netconf.Interface) bool {
+		return slices.ContainsFunc(link.Prefixes(), isOwn)
+	})
+	return p
+}
+
+// Addresses returns those of the machines in an earlier content of the inventory, by their MAC addresses. It checks little,
+// so that it is fast, and returns none for an invalid content.
+func (s *Inventory) Addresses(content []byte) map[string]string {
+	inv, err := inventory.Parse(s.path, content)
+	if err != nil {
+		return nil
+	}
+	addresses := map[string]string{}
+	for _, m := range membersOf(inv, s.image.Parameters) {
+		addresses[m.mac] = m.host
+	}
+	return addresses
 }

@@ -65,7 +65,7 @@ func (s *Inventory) variantFor(r *clusterdir.Run) (v variant, err error) {
 
 // NodeConfig implements [clusterdir.Provider]. The founder keeps its bootstrap block until its file changes for another reason.
 func (s *Inventory) NodeConfig(_ context.Context, r *clusterdir.Run, n clusterdir.Node) ([]byte, error) {
-	i := slices.IndexFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == n.Host() })
+	i := slices.IndexFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == n.InventoryAddress() })
 	if i < 0 {
 		return nil, nil
 	}

@@ -12,9 +12,11 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const (
@@ -43,7 +45,8 @@ func immutable(t *testing.T, document string) (configure.Options, *[]string, *by
 	put(t, o.Root, "etc/chrony/chrony.conf", "pool image.example.net\nport 0\n")
 	units := &[]string{}
 	queue := func(_ context.Context, unit string) error { *units = append(*units, unit); return nil }
-	o.Interfaces = &configure.Interfaces{Start: queue, Restart: queue, Links: func() ([]netconf.Link, error) {
+	remove := func(name string) error { return queue(t.Context(), "delete "+name) }
+	o.Interfaces = &configure.Interfaces{Start: queue, Restart: queue, Delete: remove, Links: func() ([]netconf.Link, error) {
 		return []netconf.Link{{Name: "ens3", MAC: "52:54:00:00:00:01", Up: true, Carrier: true}}, nil
 	}}
 	return o, units, log
@@ -133,7 +136,7 @@ func TestReloadLeavesANewNetworkToTheNextBoot(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = configure.Run(t.Context(), o)
-	if err == nil || !strings.Contains(err.Error(), "a reload does not change the network") {
+	if err == nil || !strings.Contains(err.Error(), "could not undo a mistake") {
 		t.Errorf("error %v", err)
 	}
 	if len(*units) > 0 || !strings.Contains(read(t, o.Root, bondFile), ".15/") {
@@ -144,6 +147,71 @@ func TestReloadLeavesANewNetworkToTheNextBoot(t *testing.T) {
 	}
 	if err := bootWithNetwork(t, o); err != nil || !strings.Contains(read(t, o.Root, bondFile), ".16/") {
 		t.Errorf("the next boot does not use the source's network: %v", err)
+	}
+}
+
+// networked returns a node that has booted with a bond, the terms under which its admin sends a file, and its units.
+func networked(t *testing.T, sent string) (*operated, configure.Terms, *[]string) {
+	o, units, _ := immutable(t, operatedConfig+networkBlock)
+	m := &operated{Options: o, t: t}
+	admin := m.newAdmin("etc/operators.crt")
+	put(t, m.Credentials, node.CredentialOperatorCA, read(t, m.Root, "etc/operators.crt"))
+	must.NoError(t, bootWithNetwork(t, o))
+	terms := m.vouch(admin, configsig.Sent, sent)
+	terms.Confirmed = true
+	return m, terms, units
+}
+
+func (m *operated) expectAddress(want string) {
+	m.t.Helper()
+	if got := read(m.t, m.Root, bondFile); !strings.Contains(got, "Address="+want) {
+		m.t.Errorf("the node lacks the address %s:\n%s", want, got)
+	}
+}
+
+func TestConfirmedReloadChangesTheNetworkAndCanReturn(t *testing.T) {
+	sent := operatedConfig + strings.NewReplacer(".15/", ".16/", "active-backup", "802.3ad").Replace(networkBlock)
+	m, terms, units := networked(t, sent)
+	if _, err := m.try(sent, configure.Terms{Vouchers: terms.Vouchers}); err == nil || len(*units) > 0 {
+		t.Fatalf("without a confirmation: error %v, units %v", err, *units)
+	}
+	trial, err := m.try(sent, terms)
+	if err != nil || !trial.ChangesInterfaces() || (*units)[0] != "delete bond0" {
+		t.Fatalf("error %v, units %v", err, *units)
+	}
+	m.expectAddress("10.0.2.16/")
+	m.revert(trial)
+	m.expectAddress("10.0.2.15/")
+}
+
+func TestReturnUndoesAChangeOfTheNetworkThatHasFailedHalfway(t *testing.T) {
+	sent := operatedConfig + strings.Replace(networkBlock, ".15/", ".16/", 1)
+	m, terms, _ := networked(t, sent)
+	m.Interfaces.Restart = func(context.Context, string) error { return os.ErrDeadlineExceeded }
+	trial, err := m.try(sent, terms)
+	if err == nil {
+		t.Fatal("the reload has succeeded")
+	}
+	m.Interfaces.Restart = m.Interfaces.Start
+	m.revert(trial)
+	m.expectAddress("10.0.2.15/")
+}
+
+func TestMovedNodeBeginsItsBootWithItsNewAddress(t *testing.T) {
+	sent := operatedConfig + strings.Replace(networkBlock, ".15/", ".16/", 1)
+	m, terms, _ := networked(t, sent)
+	m.reload(sent, terms)
+	must.NoError(t, configure.PrepareNetwork(t.Context(), m.Options))
+	m.expectAddress("10.0.2.16/")
+}
+
+func TestOnlyAValidChangeOfTheInterfacesStopsTheServer(t *testing.T) {
+	for change, want := range map[[2]string]bool{{"vault-1", "vault-2"}: false, {"/24", ""}: false, {"/24", "/25"}: true, {networkBlock, ""}: true} {
+		trial := configure.Trial{Previous: []byte(config + networkBlock), Terms: configure.Terms{Confirmed: true}}
+		trial.Sent = []byte(config + strings.Replace(networkBlock, change[0], change[1], 1))
+		if got := trial.ChangesInterfaces(); got != want {
+			t.Errorf("%q: got %v", change, got)
+		}
 	}
 }
 

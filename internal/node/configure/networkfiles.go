@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -62,7 +63,7 @@ func (nw network) writeFiles(state *netconf.State) error {
 	// Only Run, which knows the final network, deletes the list. A full disk must not cost the node its network: the
 	// kernel also loads these modules on demand.
 	if len(n.Modules()) > 0 {
-		if err := nw.writeModules(n); err != nil {
+		if err := nw.addModules(n); err != nil {
 			nw.log.Warn("cannot note the network's kernel modules", "error", err)
 		}
 	}
@@ -71,6 +72,18 @@ func (nw network) writeFiles(state *netconf.State) error {
 
 func (nw network) writeModules(n *netconf.Network) error {
 	return nw.writeOrRemove(modulesPath, strings.Join(n.Modules(), "\n"))
+}
+
+// addModules also keeps the modules that are listed already.
+func (nw network) addModules(n *netconf.Network) error {
+	listed, _ := text.ReadFile(filepath.Join(nw.root, modulesPath)) // The file is often absent.
+	modules := n.Modules()
+	for module := range strings.FieldsSeq(string(listed)) {
+		if !slices.Contains(modules, module) {
+			modules = append(modules, module)
+		}
+	}
+	return nw.writeOrRemove(modulesPath, strings.Join(modules, "\n"))
 }
 
 func (nw network) writeState(state *netconf.State) error {

@@ -165,7 +165,7 @@ func (r *run) parse(ctx context.Context) error {
 }
 
 func (r *run) applyNetwork(ctx context.Context) error {
-	return r.network.apply(ctx, r.config.Network, r.document)
+	return r.network.apply(ctx, r.mode, r.config.Network, r.document)
 }
 
 func (r *run) applyInbound(context.Context) error { return r.firewall.applyInbound(r.config) }

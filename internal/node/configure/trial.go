@@ -67,6 +67,8 @@ type Terms struct {
 	NoData bool `json:"no_data"`
 	// NoProof accepts a sent file that the next boot would not use.
 	NoProof bool `json:"no_proof"`
+	// Confirmed says that the node returns unless the client reaches it on a new connection.
+	Confirmed bool `json:"confirmed,omitempty"`
 	// Vouchers are the client's signatures of the files that the node may have to keep.
 	Vouchers map[configsig.Purpose]*configsig.Voucher `json:"vouchers"`
 }
@@ -93,6 +95,23 @@ func BeginTrial(root string, sent []byte, forget bool) (*Trial, error) {
 func (t *Trial) Require(terms Terms) error {
 	t.Terms = terms
 	return writeJSON(t.root, trialPath, t)
+}
+
+// mayChangeNetwork reports whether the node would get out of a wrong network by itself. The previous file of a source that
+// has changed is not certain to count at the next boot, so only a sent file qualifies.
+func (t *Trial) mayChangeNetwork() bool {
+	return t.Terms.Confirmed && t.Sent != nil && t.Previous != nil
+}
+
+// ChangesInterfaces reports whether the trial is going to change ports, addresses or routes.
+func (t *Trial) ChangesInterfaces() bool {
+	if !t.mayChangeNetwork() {
+		return false
+	}
+	before := node.ParseNetwork(t.Previous, node.Image{})
+	after := node.ParseNetwork(t.Sent, node.Image{})
+	isInvalid := after == nil && hasNetworkBlock(t.Sent)
+	return !isInvalid && !sameNetwork(interfacesOf(before), interfacesOf(after))
 }
 
 // Accept makes the node.hcl and the credentials of the trial those of later boots, and ends the trial.

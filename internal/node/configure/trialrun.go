@@ -67,7 +67,7 @@ func (t *trialRun) try(ctx context.Context, e examiner, k *kept, ignores bool) (
 	}
 
 	// This comes before the previous file is kept, because the next boot is to use a source that has another network.
-	if config, invalid := parse(t.image, tried); invalid == nil { // A later step reports what is wrong.
+	if config, invalid := parse(t.image, tried); invalid == nil && !t.mayChangeNetwork() { // A later step reports what is wrong.
 		if err := t.network.checkUnchanged(config.Network); err != nil {
 			return tried, err
 		}

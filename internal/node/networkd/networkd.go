@@ -41,6 +41,35 @@ func Files(n *netconf.Network) map[string]string {
 	return files
 }
 
+// OutdatedDevices returns the bonds and VLANs of a network that its successor lacks, or defines in another way. networkd
+// neither deletes nor changes a device that exists.
+func OutdatedDevices(before, after *netconf.Network) []string {
+	var names []string
+	wanted := devices(after)
+	for name, definition := range devices(before) {
+		if wanted[name] != definition {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// devices returns, by name, all that is fixed when a device is created.
+func devices(n *netconf.Network) map[string]string {
+	definitions := map[string]string{}
+	list := n.Interfaces()
+	for _, i := range list {
+		switch {
+		case i.VLAN != nil:
+			definitions[i.ID] = netdev(i, list) + i.VLAN.Link
+		case i.Bond != nil:
+			definitions[i.ID] = netdev(i, list) + strings.Join(i.Bond.Interfaces, " ")
+		}
+	}
+	return definitions
+}
+
 // file is the text of a file in systemd's syntax.
 type file struct{ strings.Builder }
 

@@ -144,7 +144,7 @@ func installedRack(t *testing.T) (*clusterdir.Run, clusterdir.View) {
 	var v clusterdir.View
 	for _, m := range first.Machines {
 		write(t, r.Dir, "rack.state/"+m.Name+".json", fmt.Appendf(nil, `{"stage": "installed", "mac": %q}`, m.MAC))
-		must.NoError(t, p.rememberBlocks(m.Name))
+		must.NoError(t, p.rememberBlocks(p.run.Dir, m.Name))
 		members.List = append(members.List, operator.Member{NodeID: m.Name, Host: m.Address})
 		status := &operator.NodeStatus{Certificate: &operator.Validity{}, Members: members, ConfigDigest: node.Digest(m.NodeHCL),
 			Server: operator.ServerStatus{State: operator.ServerStandby}, Image: operator.Image{FeatureLevel: feature.Current}}
@@ -300,5 +300,26 @@ func TestNewImageHasTheFirmwareOfNetworkCards(t *testing.T) {
 	template := must.Get(os.ReadFile(newDirectory(t, settings()).Path(bake.TemplateFile)))
 	if !strings.Contains(string(template), "network_firmware = true") {
 		t.Errorf("the template is:\n%s", template)
+	}
+}
+
+func TestRecordsFollowAnotherAddressAndName(t *testing.T) {
+	r, _ := installedRack(t)
+	edit := strings.NewReplacer("192.0.2.13", "192.0.2.23", "prod-3", "third")
+	write(t, r.Dir, inventoryFile, []byte(edit.Replace(string(open(r.Dir).Content))))
+	s := open(r.Dir)
+	machines := must.Get(s.Locate(t.Context(), r)).Machines
+	if fmt.Sprint(machines[1].Earlier, machines[2].Earlier) != "[] [192.0.2.13]" {
+		t.Fatalf("the machines are %+v", machines)
+	}
+	machines[2].NodeID = "new-id"
+	must.NoError(t, s.RecordAddresses(r, machines[2:]))
+	if after := must.Get(s.Locate(t.Context(), r)).Machines[2]; after.Earlier != nil || after.NodeID != "new-id" {
+		t.Errorf("afterwards, the machine is %+v", after)
+	}
+	for _, old := range []string{r.Dir.Path("rack.state/prod-3.json"), blockPath(r.Dir, "prod-3")} {
+		if _, err := os.Stat(old); err == nil {
+			t.Errorf("%s is left", old)
+		}
 	}
 }

@@ -68,7 +68,7 @@ func (p *driver) upStep(format string, names []string, installs bool) clusterdir
 		if err != nil {
 			return err
 		}
-		if err := p.rememberBlocks(names...); err != nil {
+		if err := p.rememberBlocks(p.run.Dir, names...); err != nil {
 			return err
 		}
 		if installs {

@@ -27,7 +27,7 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 	}
 	title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK, and switch it off.", d.Name)
 	step := p.eraseStep(title, rack.Erasure{Name: d.Name}, d.InSteps, p.former...)
-	step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(d.Name))
+	step.Check = withHint(step.Check, "if the machine is gone for good, delete "+blockPath(p.run.Dir, d.Name))
 	return step
 }
 
@@ -105,9 +105,9 @@ func (p *driver) eraseStep(title string, e rack.Erasure, withGuard guarded, form
 			return err
 		}
 		if e.Replace {
-			return errors.Join(p.rememberBlocks(e.Name), p.RecordSeeds(hardware.Inventory, e.Name))
+			return errors.Join(p.rememberBlocks(p.run.Dir, e.Name), p.RecordSeeds(hardware.Inventory, e.Name))
 		}
-		return p.forgetBlock(e.Name)
+		return forgetBlock(p.run.Dir, e.Name)
 	}}
 }
 

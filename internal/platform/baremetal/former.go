@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
@@ -18,24 +19,24 @@ import (
 // the BMC through which its disk can be erased.
 const blocksDir = "rack.state/inventories"
 
-func (p *driver) blockPath(name string) string {
-	return p.run.Dir.Path(blocksDir + "/" + name + ".hcl")
+func blockPath(dir clusterdir.Directory, name string) string {
+	return dir.Path(blocksDir + "/" + name + ".hcl")
 }
 
-func (p *driver) rememberBlocks(names ...string) error {
-	if err := os.MkdirAll(p.run.Dir.Path(blocksDir), 0o755); err != nil {
+func (s provider) rememberBlocks(dir clusterdir.Directory, names ...string) error {
+	if err := os.MkdirAll(dir.Path(blocksDir), 0o755); err != nil {
 		return err
 	}
 	for _, name := range names {
-		if err := atomicfile.WriteFile(p.blockPath(name), p.Content, 0o644); err != nil {
+		if err := atomicfile.WriteFile(blockPath(dir, name), s.Content, 0o644); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *driver) forgetBlock(name string) error {
-	if err := os.Remove(p.blockPath(name)); !errors.Is(err, fs.ErrNotExist) {
+func forgetBlock(dir clusterdir.Directory, name string) error {
+	if err := os.Remove(blockPath(dir, name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -56,7 +57,7 @@ func (p *driver) formerMachines() ([]inventory.Machine, error) {
 		}
 		old, err := p.readBlock(name)
 		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", p.blockPath(name), err)
+			return nil, fmt.Errorf("read %s: %w", blockPath(p.run.Dir, name), err)
 		}
 		wasRenamed := func(m inventory.Machine) bool { return m.MAC == old.MAC || m.Address == old.Address }
 		if !slices.ContainsFunc(p.Written.Machines, wasRenamed) {
@@ -67,7 +68,7 @@ func (p *driver) formerMachines() ([]inventory.Machine, error) {
 }
 
 func (p *driver) readBlock(name string) (*inventory.Machine, error) {
-	content, err := text.ReadFileUpTo(p.blockPath(name), inventory.MaxSize)
+	content, err := text.ReadFileUpTo(blockPath(p.run.Dir, name), inventory.MaxSize)
 	if err != nil {
 		return nil, err
 	}

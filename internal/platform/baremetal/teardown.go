@@ -40,7 +40,7 @@ func (s provider) PlanTeardown(_ context.Context, r *clusterdir.Run, v clusterdi
 func (p *driver) teardownStep(name string, isKnownAsNode bool) clusterdir.Step {
 	title := fmt.Sprintf("ERASE THE DISK of %s, and switch it off.", name)
 	step := p.eraseStep(title, rack.Erasure{Name: name, Abandon: true}, alreadyReleased, p.former...)
-	step.Check = withHint(step.Check, fmt.Sprintf("if %s is gone for good, delete its block in %s, and %s", name, p.Written.Path, p.blockPath(name)))
+	step.Check = withHint(step.Check, fmt.Sprintf("if %s is gone for good, delete its block in %s, and %s", name, p.Written.Path, blockPath(p.run.Dir, name)))
 	if !isKnownAsNode {
 		isUnused := p.checkStatus(name, checkUnused, p.former...)
 		step.Check = inSequence(isUnused, step.Check)

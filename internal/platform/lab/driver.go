@@ -69,6 +69,24 @@ func (d driver) start(ctx context.Context, r *clusterdir.Run, m vm.Machine, with
 	return d.lab.SwitchOn(ctx, placed, d.launch, r.Program, "lab", "serve", string(d.lab))
 }
 
+func (driver) CanReseed() bool { return true }
+
+func (d driver) Reseed(ctx context.Context, r *clusterdir.Run, m vm.Machine, seed []byte) ([]clusterdir.Task, error) {
+	if err := d.lab.Reseed(ctx, m.Label, seed); err != nil {
+		return nil, err
+	}
+	return nil, d.SwitchOn(ctx, r, m)
+}
+
+func (d driver) Reserve(ctx context.Context, m vm.Machine) error {
+	placed, err := place(m)
+	if err != nil {
+		return err
+	}
+	_, err = d.lab.Send(ctx, hypervisor.Request{Verb: hypervisor.Reserve, Machine: placed})
+	return err
+}
+
 func (d driver) Destroy(ctx context.Context, _ *clusterdir.Run, m vm.Machine) ([]clusterdir.Task, error) {
 	return nil, d.lab.Destroy(ctx, m.Label)
 }

@@ -201,17 +201,29 @@ func (e *emergency) damageData() {
 	e.rekey()
 }
 
-// loseAddresses switches the machines off, because the lab cannot move them to another network.
+// loseAddresses switches the machines off, so that they answer at no address. The last write is in no backup.
 func (e *emergency) loseAddresses() {
-	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod; imagebuild lab kill prod --yes")
+	const listDisks = "ls -d prod/lab.state/prod-*"
+	disks := e.types(listDisks)
+	e.types(loginProd + "vault kv put secret/last password=unsaved")
+	e.types("for name in prod-1 prod-2 prod-3; do imagebuild lab kill prod --yes $name; done")
 	e.pagesOutage()
-	e.followUntil("--restore")
+	e.followUntil("--wait")
 
-	file := filepath.Join(e.home, "prod", containersFile)
-	moved := strings.NewReplacer("10.0.2.65", "10.0.2.75", "10.0.2.66", "10.0.2.76", "10.0.2.67", "10.0.2.77")
-	must.NoError(e.t, os.WriteFile(file, []byte(moved.Replace(string(must.Get(os.ReadFile(file))))), 0o600))
+	e.changeAddresses("10.0.2.65", "10.0.2.75", "10.0.2.66", "10.0.2.76", "10.0.2.67", "10.0.2.77")
 	e.followToEnd()
 	e.types("imagebuild status prod", "10.0.2.75", "10.0.2.76", "10.0.2.77")
+
+	e.changeAddresses("10.0.2.76", "10.0.2.86")
+	e.types(upProd, "Let prod-2 join at 10.0.2.86")
+	e.repeats(loginProd + "vault kv get secret/last | grep unsaved; vault operator raft list-peers | grep 10.0.2.86")
+	e.types(listDisks, strings.Fields(disks)...)
+}
+
+func (e *emergency) changeAddresses(oldAndNew ...string) {
+	file := filepath.Join(e.home, "prod", containersFile)
+	moved := strings.NewReplacer(oldAndNew...).Replace(string(must.Get(os.ReadFile(file))))
+	must.NoError(e.t, os.WriteFile(file, []byte(moved), 0o600))
 }
 
 func (e *emergency) loseShare() { e.makeAgeKey("carol") }

@@ -137,10 +137,13 @@ type provider struct {
 // Locate names no nodes while the lab is off, because their addresses mean something else without its proxy.
 func (s provider) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Location, error) {
 	status, err := s.machines.Enter(ctx, s.routes())
-	if err != nil || status.Proxy == "" {
+	if err != nil {
 		return clusterdir.Location{}, err
 	}
 	location, err := s.Provider.Locate(ctx, r)
+	if status.Proxy == "" {
+		return clusterdir.Location{Machines: location.Machines}, err
+	}
 	location.Proxy = status.Proxy
 	location.Entrances = status.Entrances
 	return location, err

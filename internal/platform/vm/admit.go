@@ -133,7 +133,7 @@ func (p *driver) bootProgress(m inventory.Machine) string {
 
 func (p *driver) stopWaiting(m inventory.Machine, reason string) error {
 	if len(p.tasks) > 0 {
-		return p.pending()
+		return pending(p.run, p.tasks)
 	}
 	return hints.With(fmt.Errorf("%s has not started within %s: %s", m.Name, p.run.Options.Timeout, reason), p.run.ReplaceHint(m.Name))
 }
@@ -185,5 +185,5 @@ func (p *driver) recordStart(m inventory.Machine, n clusterdir.Node) error {
 	if err := p.save(record{Machine: started, Purpose: before.Purpose}); err != nil {
 		return err
 	}
-	return p.tidy(started)
+	return p.tidy(p.run, started)
 }

@@ -122,7 +122,7 @@ func (p *driver) createMissing(ctx context.Context, missing []inventory.Machine)
 // handOver leaves new tasks to a person. Only a first start goes on to wait, because a later run would hold the cluster's lock.
 func (p *driver) handOver() error {
 	if !p.run.Attended || p.existed || p.isRestore() {
-		return p.pending()
+		return pending(p.run, p.tasks)
 	}
 	p.run.Say("Do this in another terminal. This command waits for the machines, and then continues.")
 	for _, task := range p.tasks {
@@ -229,14 +229,17 @@ func (p *driver) ticket(m inventory.Machine) ([]byte, error) {
 }
 
 // tidy deletes the ticket and the seed of a machine that has started, or never will.
-func (p *driver) tidy(m Machine) error {
-	return errors.Join(os.RemoveAll(p.run.Dir.Path(ticketFile(m))), p.hypervisor.Tidy(m))
+func (s *Provider) tidy(r *clusterdir.Run, m Machine) error {
+	return errors.Join(os.RemoveAll(r.Dir.Path(ticketFile(m))), s.hypervisor.Tidy(m))
 }
 
-// pending ends a run that has left tasks to a person.
-func (p *driver) pending() error {
-	last := clusterdir.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{p.run.UpCommand()}}
-	return &clusterdir.Pending{Tasks: append(p.tasks, last)}
+// pending ends a run that has left tasks to a person. It is nil without tasks.
+func pending(r *clusterdir.Run, tasks []clusterdir.Task) error {
+	if len(tasks) == 0 {
+		return nil
+	}
+	last := clusterdir.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{r.UpCommand()}}
+	return &clusterdir.Pending{Tasks: append(tasks, last)}
 }
 
 func namesOf(list []inventory.Machine) string {

@@ -72,7 +72,7 @@ func (p *driver) vacate(old Machine) error {
 	if err := p.save(record{Machine: Machine{Name: old.Name, MAC: old.MAC, Address: old.Address}, Predecessor: &old}); err != nil {
 		return err
 	}
-	return p.tidy(old)
+	return p.tidy(p.run, old)
 }
 
 func (p *driver) destroyFormer(ctx context.Context) error {
@@ -89,10 +89,7 @@ func (p *driver) destroyFormer(ctx context.Context) error {
 	if err := p.records.write(p.known); err != nil {
 		return err
 	}
-	if len(p.tasks) > 0 {
-		return p.pending()
-	}
-	return nil
+	return pending(p.run, p.tasks)
 }
 
 func (p *driver) destroyPredecessors(ctx context.Context) error {

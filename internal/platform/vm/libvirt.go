@@ -34,6 +34,20 @@ virt-install --name "$name" --import --osinfo linux2020 --machine q35 --features
   --watchdog i6300esb,action=reset --graphics none --channel none --autostart --noautoconsole
 `,
 
+	reseed: `
+files=${IMAGES:-/var/lib/libvirt/images}/$name
+virsh dominfo "$name" >/dev/null
+runs() { virsh list --name | grep -qx "$name"; }
+if runs; then
+  virsh shutdown "$name"
+fi
+while runs; do
+  sleep 2
+done
+install -m 600 "$name.iso" "$files.iso"
+virsh start "$name"
+`,
+
 	destroy: `
 files=${IMAGES:-/var/lib/libvirt/images}/$name
 if virsh list --name | grep -qx "$name"; then

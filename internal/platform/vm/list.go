@@ -75,6 +75,7 @@ func (p *driver) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	p.followReplaced()
 	addresses := slices.Collect(maps.Keys(p.known))
 	for _, m := range p.wanted.Machines {
 		addresses = append(addresses, m.Address)
@@ -165,7 +166,8 @@ func (p *driver) checkPredecessor(m inventory.Machine) error {
 		"to keep it, restore "+string(p.records)+" from version control")
 }
 
-// describeFormer returns an error for a machine whose address was edited. A mistake there must not remove a member.
+// describeFormer returns an error for a machine whose block has changed, and is not being relocated. A mistake there must not
+// remove a member.
 func (p *driver) describeFormer(r record) (platform.Machine, error) {
 	listed := platform.Machine{Name: r.Name, Address: r.Address, Hosts: []string{r.Address}, HasNodeID: r.hasNodeID,
 		Power: p.states[r.Address], MayHaveData: !r.isVacant(), Surplus: true}
@@ -174,8 +176,9 @@ func (p *driver) describeFormer(r record) (platform.Machine, error) {
 		return listed, nil
 	}
 	if r.hasStarted() || slices.ContainsFunc(p.view.Members(), listed.Runs) {
-		return listed, hints.With(fmt.Errorf("%s was created with the address %s, and cannot move to %s", r.Name, r.Address, p.wanted.Machines[i].Address),
-			"write the old address again; for a new machine, also choose another name and another mac")
+		return listed, hints.With(fmt.Errorf("%s was created with the address %s and the MAC address %s, and its record does not fit the block at %s",
+			r.Name, r.Address, r.MAC, p.wanted.Machines[i].Address),
+			"to move the machine, keep its mac, and let it finish its start at the old address first; for a new machine, choose another name and another mac")
 	}
 	listed.Conflicts = true
 	return listed, nil

@@ -39,6 +39,8 @@ type product struct {
 	where, console string
 	// create and destroy are scripts. They run beside their files, with the variables name, mac and address.
 	create, destroy string
+	// reseed is the script that replaces a machine's seed. It is empty if the hypervisor cannot do that.
+	reseed string
 }
 
 // enrolment is the name of the file with which a machine gets our key for Secure Boot.

@@ -86,5 +86,6 @@ func (s *Provider) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Lo
 			location.Tickets[address] = ticket
 		}
 	}
+	all.addEarlierAddresses(&location)
 	return location, err
 }

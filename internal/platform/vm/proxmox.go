@@ -32,6 +32,15 @@ qm resize "$id" scsi0 "${DISK_GIB}G"
 qm start "$id"
 `,
 
+	reseed: `
+id=$(qm list | awk -v name="$name" '$2 == name { print $1 }')
+: "${id:?this host has no machine $name}"
+seed=$(pvesm path "${ISO_STORAGE:-local}:iso/$name.iso")
+qm shutdown "$id" --forceStop 1
+install -m 600 "$name.iso" "$seed"
+qm start "$id"
+`,
+
 	destroy: `
 id=$(qm list | awk -v name="$name" '$2 == name { print $1 }')
 : "${id:?this host has no machine $name}"

@@ -37,6 +37,8 @@ type record struct {
 	// Ticket is the fingerprint of the ticket in the seed. The seed stays attached, so the ticket ends with the node's
 	// first certificate.
 	Ticket string `json:"ticket,omitempty"`
+	// RelocationTicket is the same for a seed that gives a machine with data another address.
+	RelocationTicket string `json:"relocation_ticket,omitempty"`
 	// Predecessor was given up, and may still have to be destroyed.
 	Predecessor *Machine `json:"predecessor,omitempty"`
 }

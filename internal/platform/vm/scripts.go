@@ -76,9 +76,21 @@ func (s scripts) Destroy(_ context.Context, r *clusterdir.Run, m Machine) ([]clu
 	return s.hand(r, action, "destroy-"+m.Label+".sh", m, s.destroy)
 }
 
-func (s scripts) Tidy(m Machine) error {
-	return errors.Join(os.RemoveAll(s.path(s.seedFile(m))), os.RemoveAll(s.path(createFile(m))))
+func (s scripts) CanReseed() bool { return s.reseed != "" }
+
+func (s scripts) Reseed(_ context.Context, r *clusterdir.Run, m Machine, volume []byte) ([]clusterdir.Task, error) {
+	if err := s.write(s.seedFile(m), volume); err != nil {
+		return nil, err
+	}
+	action := fmt.Sprintf("Unless it only has to finish its boot, restart the machine of %s with its seed for %s", m.Name, m.Address)
+	return s.hand(r, action, reseedFile(m), m, s.reseed)
 }
+
+func (s scripts) Tidy(m Machine) error {
+	return errors.Join(os.RemoveAll(s.path(s.seedFile(m))), os.RemoveAll(s.path(createFile(m))), os.RemoveAll(s.path(reseedFile(m))))
+}
+
+func reseedFile(m Machine) string { return "reseed-" + m.Label + ".sh" }
 
 func createFile(m Machine) string { return "create-" + m.Label + ".sh" }
 

@@ -103,7 +103,7 @@ func (p *driver) forgetAll(ctx context.Context) error {
 		if err := p.destroy(ctx, r.Machine); err != nil {
 			return err
 		}
-		if err := p.tidy(r.Machine); err != nil {
+		if err := p.tidy(p.run, r.Machine); err != nil {
 			return err
 		}
 	}

@@ -71,6 +71,17 @@ running=$(govc find / -type m -name "$name" -runtime.powerState poweredOn)
 [ -n "$running" ] || govc vm.power -on "$name"
 `,
 
+	reseed: `: "${GOVC_DATASTORE:?name the datastore}"
+
+vm=$(govc find / -type m -name "$name")
+: "${vm:?this vCenter has no machine $name}"
+# The image has no VMware Tools, so vSphere cannot ask it to shut down.
+running=$(govc find / -type m -name "$name" -runtime.powerState poweredOn)
+[ -z "$running" ] || govc vm.power -off "$name"
+govc datastore.upload "$name.iso" "$name/seed.iso"
+govc vm.power -on "$name"
+`,
+
 	destroy: `: "${GOVC_DATASTORE:?name the datastore}"
 
 vm=$(govc find / -type m -name "$name")

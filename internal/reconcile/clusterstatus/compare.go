@@ -18,6 +18,7 @@ func (c *collector) reportDifferences(ctx context.Context) {
 	for _, step := range slices.Concat(c.due.Keys, c.due.Renewals, c.due.Restated, c.due.AgentPolicy) {
 		c.differs("%s", step.Title)
 	}
+	c.reportRelocation()
 	c.reportImage()
 	c.reportConfig()
 	ofPlatform := c.reportUnapplied(ctx)
@@ -33,6 +34,7 @@ func (c *collector) reportDifferences(ctx context.Context) {
 	case err != nil:
 		c.cannot("The directory cannot be compared with the cluster", err)
 	case slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsForeign): // up would refuse, and the fault has the remedy.
+	case c.due.Relocation.Refusal != nil, len(c.due.Relocation.Unsettled()) > 0: // That comes first, and has its own task.
 	case len(c.Directory.Differences) > 0 && c.State != Absent:
 		c.ask("An admin should apply the directory, if this copy is the latest one.", c.up())
 	}

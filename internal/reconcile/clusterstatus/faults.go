@@ -21,7 +21,7 @@ func (c *collector) reportUnanswered(ctx context.Context, faults clusterdir.Diag
 	var unreachable, refusing []clusterdir.Node
 	for _, n := range c.view.Nodes {
 		switch {
-		case n.Answers(), c.isOldServer(n), c.view.IsLeftOut(n), c.view.IsDismissed(n), len(faults.Of(n)) > 0, n.IsUnrecognized():
+		case n.Answers(), c.view.IsRelocating(n), c.isOldServer(n), c.view.IsLeftOut(n), c.view.IsDismissed(n), len(faults.Of(n)) > 0, n.IsUnrecognized():
 		case n.IsUnreachable():
 			unreachable = append(unreachable, n)
 		default:
@@ -31,7 +31,7 @@ func (c *collector) reportUnanswered(ctx context.Context, faults clusterdir.Diag
 	if len(refusing) > 0 {
 		c.cannot("This computer gets no status from "+clusterdir.List(refusing), refusing[0].Err)
 	}
-	isExplained := len(refusing)+len(faults)+len(c.view.Location.Dismissed) > 0 || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsUnrecognized)
+	isExplained := len(refusing)+len(faults)+len(c.view.Relocations)+len(c.view.Location.Dismissed) > 0 || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsUnrecognized)
 	switch {
 	case len(unreachable) > 0:
 		first := unreachable[0]

@@ -44,7 +44,7 @@ func (c *collector) checkNodes(ctx context.Context) {
 	c.reportUnsigned(faults)
 	c.reportUnanswered(ctx, faults)
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
-	hasOtherRemedy := faults.ExplainsOutage() || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
+	hasOtherRemedy := faults.ExplainsOutage() || len(c.view.Relocations) > 0 || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
 	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !hasOtherRemedy {
 		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, see imagebuild help lost-quorum.")
 	}
@@ -78,7 +78,7 @@ func (c *collector) checkStart() {
 // reportUnsigned finds the new machines that an interrupted up has left.
 func (c *collector) reportUnsigned(faults clusterdir.Diagnosis) {
 	unsigned := c.view.Select(func(n clusterdir.Node) bool {
-		hasOtherRemedy := n.IsLocked() || len(faults.Of(n)) > 0
+		hasOtherRemedy := n.IsLocked() || c.view.IsRelocating(n) || len(faults.Of(n)) > 0
 		return n.Answers() && n.Status.Certificate == nil && c.view.Describes(n) && !hasOtherRemedy
 	})
 	if len(unsigned) > 0 && !c.run.Dir.IsLocked() {
@@ -147,7 +147,7 @@ func (c *collector) reportUnfetchedTokens() {
 
 // hasOwnFindings is false for a node whose only remedy is that of its fault.
 func (c *collector) hasOwnFindings(n clusterdir.Node) bool {
-	return n.Answers() && !n.IsLocked() && !n.IsForeign() && !c.view.IsLeftOut(n)
+	return n.Answers() && !n.IsLocked() && !n.IsForeign() && !c.view.IsLeftOut(n) && !c.awaitsRelocation(n)
 }
 
 func (c *collector) askAboutCredentials(finding string, names []string) {

@@ -23,6 +23,8 @@ type Result struct {
 	Image clusterdir.Image
 	// OtherImage are the nodes that need an upgrade, and OtherConfig are those that need a reload.
 	OtherImage, OtherConfig []clusterdir.Node
+	// Relocation precedes all other changes of the machines.
+	Relocation Relocation
 	// Contradictions are the facts that the directory states differently in two places.
 	Contradictions derived.Differences
 	// Keys give and take the access of people. Restated repeat the present keys in the platform's file.
@@ -71,6 +73,7 @@ func Of(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Result {
 		c.Restated, c.Failed.Restated = restater.RestateKeys()
 	}
 	c.Contradictions, c.Failed.Contradictions = derived.Compare(r, v)
+	c.Relocation = RelocationOf(ctx, r, v)
 	c.Image, c.Failed.Image = bake.Described(r.Dir, v)
 	c.OtherImage = WithOtherImage(r, v, c.Image)
 	signatures, err := PlanSignatures(ctx, r, v)

@@ -35,8 +35,8 @@ func WithOtherImage(r *clusterdir.Run, v clusterdir.View, image clusterdir.Image
 func WithOtherConfig(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Node, error) {
 	var outdated []clusterdir.Node
 	for _, n := range v.Select(clusterdir.Node.Answers) {
-		// A node that waits for its first certificate has no node.hcl in effect yet.
-		if !Stays(r, v, n) || n.Status.ConfigDigest == "" {
+		// A node that waits for its first certificate has no node.hcl in effect yet. A relocation sends its own.
+		if !Stays(r, v, n) || n.Status.ConfigDigest == "" || v.IsRelocating(n) {
 			continue
 		}
 		wanted, err := r.Provider.NodeConfig(ctx, r, n)

@@ -52,6 +52,9 @@ func (o *operation) observe(ctx context.Context, p messages.ReloadParameters) (b
 			"try again; an admin can use imagebuild node reload --no-proof")
 	}
 	b.others = slices.DeleteFunc(slices.Clone(data.Members), func(m raftdata.Peer) bool { return m.ID == b.identity.NodeID })
+	if p.Move != "" {
+		return b, nil
+	}
 	b.ownLinks = o.links(ctx, ownTarget(b.identity, certificates.Pool([]byte(b.identity.CA))))
 	b.memberLinks = o.links(ctx, b.members(b.identity)...)
 	return b, nil
@@ -74,11 +77,15 @@ func (b baseline) members(own node.Identity) []target {
 
 // terms returns what configure has to check before the new node.hcl takes effect.
 func (o *operation) terms(p messages.ReloadParameters, b baseline) configure.Terms {
-	terms := configure.Terms{NoData: b.noData, NoProof: p.NoProof, Vouchers: p.Vouchers}
+	terms := configure.Terms{NoData: b.noData, NoProof: p.NoProof, Confirmed: p.Confirm, Vouchers: p.Vouchers}
 	if p.NoProof {
 		return terms
 	}
-	terms.Client, terms.Issuers = o.call.Origin.Address, o.call.Origin.Issuers
+	terms.Issuers = o.call.Origin.Issuers
+	if p.Move != "" { // The client and the members may have other addresses in the new network.
+		return terms
+	}
+	terms.Client = o.call.Origin.Address
 	for _, l := range b.memberLinks {
 		// A silent member of a working cluster may return. Without an active node, the members may have moved for good.
 		if l.Stage > link.Silent || b.condition.Serves() {
@@ -110,6 +117,10 @@ func (o *operation) prove(ctx context.Context, p messages.ReloadParameters, tria
 	if p.NoProof {
 		return nil
 	}
+	if p.Move != "" {
+		o.call.Progress("waiting for the client at the new address")
+		return o.awaitVerdict(ctx, trial)
+	}
 	o.call.Progress("opening new connections")
 	err := wait.Every(o.Limits.Pace).For(o.Limits.Settle).Retry(ctx, func() error { return o.compare(ctx, p, b) })
 	if err != nil {
@@ -117,6 +128,10 @@ func (o *operation) prove(ctx context.Context, p messages.ReloadParameters, tria
 	}
 	if !p.Confirm {
 		return nil
+	}
+	o.call.Progress("waiting for new connections from the client and the other members")
+	if err := o.call.Item(messages.Challenge{Token: trial.Token, Sealed: o.sealed(ctx)}); err != nil {
+		return fmt.Errorf("the client has gone away before it could confirm the change: %w", err)
 	}
 	return o.awaitVerdict(ctx, trial)
 }
@@ -162,12 +177,8 @@ func (o *operation) presentsNewCertificate(ctx context.Context, j *cluster.Joine
 	return nil
 }
 
-// awaitVerdict challenges the client. Its silence counts against the change, which may be what keeps it out.
+// awaitVerdict counts the client's silence against the change, which may be what keeps it out.
 func (o *operation) awaitVerdict(ctx context.Context, trial *configure.Trial) error {
-	o.call.Progress("waiting for new connections from the client and the other members")
-	if err := o.call.Item(messages.Challenge{Token: trial.Token, Sealed: o.sealed(ctx)}); err != nil {
-		return fmt.Errorf("the client has gone away before it could confirm the change: %w", err)
-	}
 	for range wait.Every(o.Limits.Pace).For(o.Limits.Proof).Attempts(ctx) {
 		if trial.Verdict() != nil {
 			break

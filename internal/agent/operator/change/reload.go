@@ -2,6 +2,7 @@ package change
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ type reloading struct {
 	warnings         []string // for a reload that is kept
 	started          bool     // the server was stopped or started for the new node.hcl
 	helpersRestarted bool
+	resume           func() // releases the cluster's lock; nil unless the server was stopped for a change of the network
 
 	newCredentials, usedCredentials []string // see [configure.Trial.NewCredentials]
 	checkedCredentials              []string // see [configure.Trial.CheckedCredentials]
@@ -51,9 +53,11 @@ func (o *operation) reload(ctx context.Context, p messages.ReloadParameters) (st
 	if err != nil {
 		return "", refused(err)
 	}
+	trial.Token = cmp.Or(p.Move, trial.Token)
 	r := &reloading{operation: o, ReloadParameters: p, before: before, trial: trial, sealBefore: sealhealth.ReadSettings(o.Root)}
 	err = o.steps(
 		step{"record the trial", func() error { return errors.Join(trial.Require(o.terms(p, before)), trial.Send(p.Credentials)) }},
+		step{"stop the server for the new network", func() error { return r.stopForNetwork(ctx) }},
 		step{"configure the node", func() error { return o.configure(ctx) }},
 		step{"check the node's address", func() error { return o.keepsOwnAddress(before) }},
 		step{"try the credentials", func() error { return r.tryCredentials(ctx) }},
@@ -100,6 +104,33 @@ func (o *operation) permitReload(p messages.ReloadParameters) error {
 	return nil
 }
 
+// stopForNetwork asks the cluster before the node may lose its connections, which no other reload interrupts.
+func (r *reloading) stopForNetwork(ctx context.Context) error {
+	mayLoseConnections := r.Move != "" || r.trial.ChangesInterfaces()
+	if !mayLoseConnections {
+		return nil
+	}
+	resume, err := r.pause(ctx, "restarting", r.StopParameters)
+	r.started = err == nil || operator.ErrorOf(err).Code != operator.Refused
+	r.resume = resume
+	return err
+}
+
+// startInNewNetwork follows [reloading.stopForNetwork].
+func (r *reloading) startInNewNetwork(ctx context.Context) error {
+	r.call.Progress("starting %s", r.Server.Name)
+	if err := r.start(ctx); err != nil {
+		return err
+	}
+	if err := r.awaitBack(ctx, r.before.condition); err != nil {
+		return err
+	}
+	if r.look(ctx).Condition.Serves() {
+		r.resume()
+	}
+	return nil
+}
+
 // configure runs hostcheck configure again.
 func (n *Node) configure(ctx context.Context) error {
 	if err := n.Units.Stop(ctx, configureUnit); err != nil {
@@ -140,6 +171,8 @@ func (r *reloading) apply(ctx context.Context) error {
 	_, fingerprint := configure.Current(r.Root)
 	needsRestart := fingerprint != r.trial.Fingerprint || r.has(node.GenerateRootPath) || r.credentialsNeedRestart()
 	switch {
+	case r.Move != "":
+		r.summary += ", and stopped " + r.Server.Name
 	case r.notHeld() != nil:
 		r.summary += "; the server is held down"
 	case !running && r.before.condition == cluster.Down:
@@ -148,6 +181,9 @@ func (r *reloading) apply(ctx context.Context) error {
 		if r.start(ctx) != nil {
 			r.summary += "; the server still does not start"
 		}
+	case r.resume != nil:
+		r.summary += ", and restarted " + r.Server.Name
+		err = r.startInNewNetwork(ctx)
 	case needsRestart:
 		r.summary += ", and restarted " + r.Server.Name
 		err = r.restartServer(ctx)
@@ -262,7 +298,7 @@ func (r *reloading) restartAgain(ctx context.Context) error {
 	if r.before.condition == cluster.Down {
 		return nil // It is as it was, even if it does not start.
 	}
-	if err != nil {
+	if othersMayHaveMoved := r.Move != ""; err != nil || othersMayHaveMoved {
 		return err
 	}
 	return r.awaitBack(ctx, r.before.condition)

@@ -24,6 +24,10 @@ type ReloadParameters struct {
 	Confirm bool `json:"confirm,omitempty"`
 	// MembersConnect says that the verdict includes new connections of the other members.
 	MembersConnect bool `json:"members_connect,omitempty"`
+	// Move says that Content gives the node another address. The server stays stopped, because the other members do not know
+	// that address yet. No [Challenge] could reach the client, so this is the token of its [Verdict]. It requires the feature
+	// level SafeDefaults.
+	Move string `json:"move,omitempty"`
 	// Vouchers are the client's signatures of Content, and of the node.hcl in use.
 	Vouchers map[configsig.Purpose]*configsig.Voucher `json:"vouchers,omitempty"`
 }
@@ -37,6 +41,8 @@ func (p ReloadParameters) Validate() error {
 		return errors.New("a reload cannot both use a file and forget it")
 	case p.Confirm && p.NoProof:
 		return errors.New("a reload cannot both wait for a proof and do without one")
+	case p.Move != "" && (p.Content == nil || !p.Confirm):
+		return errors.New("a move needs a node.hcl, and the client's confirmation")
 	}
 	return p.Credentials.Check(seed.Credentials())
 }

@@ -60,7 +60,8 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 		return Request{}, hints.With(fmt.Errorf("the node, of the cluster %.64q, does not trust this CA", offer.Cluster),
 			"name the CA of its cluster, or add this CA to its tls.ca beside the present one")
 	}
-	r := Request{Node: n, Names: slices.Concat(offer.Names, extra)}
+	isRequired := func(name string) bool { return slices.Contains(offer.Names, name) }
+	r := Request{Node: n, Names: slices.Concat(offer.Names, slices.DeleteFunc(slices.Clone(extra), isRequired))}
 	for _, name := range offer.Unlisted {
 		switch {
 		case !s.Root.Nodes.Contains(name):

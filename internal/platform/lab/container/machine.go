@@ -59,3 +59,8 @@ func (m Machine) Create(ctx context.Context, image string, seed []byte) error {
 	}
 	return atomicfile.WriteFile(m.Path(idFile), []byte(uuid.NewString()), 0o600, atomicfile.Durable)
 }
+
+// Reseed replaces the seed of a machine that is off.
+func (m Machine) Reseed(seed []byte) error {
+	return atomicfile.WriteFile(m.Path(seedFile), seed, 0o600, atomicfile.Durable)
+}

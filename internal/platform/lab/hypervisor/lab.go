@@ -6,6 +6,7 @@
 package hypervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,26 @@ func (l Lab) Has(name string) (bool, error) {
 
 // Console returns the path of the file with a machine's serial console.
 func (l Lab) Console(name string) string { return l.path(name, consoleFile) }
+
+// Reseed cuts a machine's power, and replaces its seed.
+func (l Lab) Reseed(ctx context.Context, name string, seed []byte) error {
+	exists, err := l.Has(name)
+	if err != nil || !exists {
+		return cmp.Or(err, fmt.Errorf("the machine %s is gone", name))
+	}
+	if err := l.CutPower(ctx, name); err != nil {
+		return err
+	}
+	isContainer, err := l.Container(name).Exists()
+	if err != nil {
+		return err
+	}
+	if isContainer {
+		return l.Container(name).Reseed(seed)
+	}
+	_, noCredentials := os.Stat(l.path(name, credentialsFile))
+	return l.writeSeed(ctx, name, Parts{Seed: seed, SeedAsCredentials: noCredentials == nil})
+}
 
 // Destroy cuts a machine's power, and deletes its files.
 func (l Lab) Destroy(ctx context.Context, name string) error {

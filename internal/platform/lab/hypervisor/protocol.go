@@ -16,6 +16,7 @@ const (
 	Down      Verb = "down"
 	Kill      Verb = "kill"
 	Start     Verb = "start"
+	Reserve   Verb = "reserve" // the machine gets another address at its next boot
 	Cut       Verb = "cut"
 	Heal      Verb = "heal" // without a node: all nodes
 	PowerOff  Verb = "poweroff"
@@ -30,7 +31,7 @@ const maxRequest = 4 << 20
 type Request struct {
 	Verb    Verb         `json:"verb"`
 	Node    string       `json:"node,omitempty"`
-	Machine Machine      `json:"SwitchOn,omitzero"` // for Start
+	Machine Machine      `json:"SwitchOn,omitzero"` // for Start and Reserve
 	Drill   drill.Record `json:"drill,omitzero"`    // for SaveDrill
 	Routes  Routes       `json:"routes,omitzero"`   // for Status
 }

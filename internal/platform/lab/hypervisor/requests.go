@@ -63,6 +63,8 @@ func (s *server) do(ctx context.Context, r Request) (reply Reply, err error) {
 		s.stop()
 	case Start:
 		err = s.switchOn(ctx, r.Machine)
+	case Reserve:
+		s.network.Reserve(r.Machine.Name, r.Machine.Address, r.Machine.MAC)
 	case Kill:
 		s.kill(r.Node)
 	case PowerOff:

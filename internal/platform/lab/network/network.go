@@ -106,12 +106,12 @@ func (n *Network) Lease(name string, port int) (*Lease, error) {
 	return l, nil
 }
 
-// Reserve creates the lease of a machine whose addresses are given, in place of any earlier lease of that IP address.
+// Reserve creates the lease of a machine whose addresses are given, in place of any earlier lease of that machine or that IP address.
 // Either all machines of a segment have a reservation, or none.
 func (n *Network) Reserve(name string, address netip.Addr, mac MAC) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.leases = slices.DeleteFunc(n.leases, func(l *Lease) bool { return l.Address == address })
+	n.leases = slices.DeleteFunc(n.leases, func(l *Lease) bool { return l.Address == address || l.Name == name })
 	n.leases = append(n.leases, &Lease{Name: name, Address: address, MAC: mac, options: map[uint8][]byte{}})
 }
 
