@@ -91,7 +91,7 @@ func (o *observer) awaitsRenewal(v clusterdir.View, n clusterdir.Node) bool {
 
 // hasUntriedLogins reports whether the login roles may have expired, and this run has not logged in yet.
 func (o *observer) hasUntriedLogins() bool {
-	return o.IsAdmin() && o.lease == nil && keys.PastRenewals(o.Dir).MayHaveLapsed()
+	return o.lease == nil && keys.RolesMayHaveExpired(o.Run)
 }
 
 // checkRecognized ends a wait for nodes that this computer can verify only by certificates that have expired.

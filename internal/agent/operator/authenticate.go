@@ -54,7 +54,7 @@ func (a *Authenticator) rootsFor(chain []*x509.Certificate, date time.Time) *x50
 		}
 	}
 	if date.After(a.Expiry) {
-		for _, renewed := range carenewal.In(chain, last) {
+		for _, renewed := range carenewal.In(chain, last, a.revoked) {
 			roots.AddCert(renewed)
 		}
 	}

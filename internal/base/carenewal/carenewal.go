@@ -57,8 +57,11 @@ func IsAmong(c *x509.Certificate, trusted []*x509.Certificate) bool {
 	return slices.ContainsFunc(trusted, func(t *x509.Certificate) bool { return IsSameCA(c, t) })
 }
 
-// In returns the certificates in a client's chain that are of a trusted CA.
-func In(chain, trusted []*x509.Certificate) []*x509.Certificate {
+// In returns the certificates in a client's chain that are of a trusted CA. It leaves out the CAs with a revoked serial
+// number, because a renewal has another one.
+func In(chain, trusted []*x509.Certificate, revoked []string) []*x509.Certificate {
+	isRevoked := func(ca *x509.Certificate) bool { return slices.Contains(revoked, ca.SerialNumber.Text(16)) }
+	trusted = slices.DeleteFunc(slices.Clone(trusted), isRevoked)
 	return slices.DeleteFunc(slices.Clone(chain[1:]), func(c *x509.Certificate) bool { return !IsAmong(c, trusted) })
 }
 

@@ -7,18 +7,15 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 )
 
-// Renew plans to replace each CA of the roles with a certificate for the same name and key that lasts longer, and to remove
-// those that are spent. No role comes to trust another key.
-func (all Roles) Renew(cas []*x509.Certificate, isSpent func(*x509.Certificate) bool) Plan {
+// Renew plans to give the roles a CA's certificate in place of those for the same name and key that end sooner, and to
+// remove the CAs that are spent. No role comes to trust another key.
+func (all Roles) Renew(ca *x509.Certificate, isSpent func(*x509.Certificate) bool) Plan {
 	var p Plan
 	for _, r := range all.Ours {
 		renewed := slices.Clone(r.CAs)
 		for i, old := range r.CAs {
-			outlasts := func(c *x509.Certificate) bool {
-				return certificates.HaveSameSubjectAndKey(c, old) && c.NotAfter.After(old.NotAfter)
-			}
-			if at := slices.IndexFunc(cas, outlasts); at >= 0 {
-				renewed[i] = cas[at]
+			if certificates.HaveSameSubjectAndKey(ca, old) && ca.NotAfter.After(old.NotAfter) {
+				renewed[i] = ca
 			}
 		}
 		renewed = slices.DeleteFunc(renewed, isSpent)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io/fs"
 	"os"
@@ -129,7 +128,10 @@ func (a *Access) refreshCertificate() (path string, err error) {
 		if err != nil {
 			return "", err
 		}
-		a.issuers = []*x509.Certificate{ca.Certificate}
+		a.issuers = nil
+		for _, each := range ca.All() { // A node may have been off since before a lock-out.
+			a.issuers = append(a.issuers, each.Certificate)
+		}
 		a.certificate, err = keys.Issue(ca, pki.Person{Name: a.grant.Name, Role: operator.Admin}, ownLifetime)
 		if err != nil {
 			return "", err

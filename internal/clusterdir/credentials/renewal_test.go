@@ -23,6 +23,10 @@ func (m *team) renewal(name string) keys.Renewal {
 	return keys.PlanRenewal(&clusterdir.Run{Dir: m.dir, Access: m.as(name)})
 }
 
+func (m *team) rolesMayHaveExpired() bool {
+	return keys.RolesMayHaveExpired(&clusterdir.Run{Dir: m.dir, Access: m.as("alice")})
+}
+
 func (m *team) endCAs(in time.Duration) {
 	m.as("alice")
 	catest.EndCAs(m.dir, filepath.Join(m.home, "alice.txt"), time.Now().Add(in))
@@ -63,7 +67,7 @@ func TestCAsAreRenewedWithTheirKeys(t *testing.T) {
 			if again := m.renewal("alice"); len(again.Steps) > 0 {
 				t.Errorf("%v is still due", again.Steps)
 			}
-			if past := keys.PastRenewals(m.dir); !past.RootEnd.Equal(root.NotAfter) || past.MayHaveLapsed() != (c.left < 0) {
+			if past := keys.PastRenewals(m.dir); !past.RootEnd.Equal(root.NotAfter) || m.rolesMayHaveExpired() != (c.left < 0) {
 				t.Errorf("the directory records %+v", past)
 			}
 			must.NoError(t, must.Get(pki.OpenRoot(m.dir.Path(clusterdir.KeysDir))).CheckStored())
@@ -92,6 +96,42 @@ func TestCertificatesOfPeopleAndPrometheusAreRenewedAfterElevenYears(t *testing.
 		m.apply("Renew the certificate of the holder carol", "Renew the certificate of the reader ci", "Renew the certificate of Prometheus")
 		if revoked := must.Get(keys.ForNodes(m.dir)).Revoked; len(revoked) > 0 {
 			t.Errorf("a renewal has revoked %v", revoked)
+		}
+	})
+}
+
+func TestReplacementRevokesAllCertificatesOfPrometheus(t *testing.T) {
+	for renewals, want := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newTeam(t, makeKeys())
+			time.Sleep(9*year + year/2)
+			due := []string{"Renew the certificate of the holder carol", "Renew the certificate of the reader ci"}
+			if renewals > 0 {
+				m.apply(append(due, "Renew the certificate of Prometheus")...)
+				due = nil
+			}
+
+			m.remove(clusterdir.PrometheusKey)
+			m.apply(append(due, "revoke its present one")...)
+
+			if revoked := must.Get(keys.ForNodes(m.dir)).Revoked; len(revoked) != want {
+				t.Errorf("after %d renewals, the nodes refuse %v, want %d certificates", renewals, revoked, want)
+			}
+		})
+	}
+}
+
+func TestRolesMayExpireWithACAThatWasReplacedAndNeverRenewed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newTeam(t, makeKeys())
+		m.endCAs(10 * year)
+		m.dismissBob()
+		if m.rolesMayHaveExpired() {
+			t.Error("the roles count as expired at once")
+		}
+		time.Sleep(11 * year)
+		if !m.rolesMayHaveExpired() {
+			t.Error("the roles of a backup from before the login CA count as valid")
 		}
 	})
 }

@@ -21,14 +21,16 @@ const prometheusName = "prometheus"
 type prometheusGrant struct {
 	Certificate certificate `json:"certificate"`
 	CA          string      `json:"ca"` // the fingerprint of the issuer's key
+	// Renewed is the certificate before the last renewal, which stays valid until its end.
+	Renewed certificate `json:"renewed,omitzero"`
 }
 
 func (g prometheusGrant) isFrom(ca *x509.Certificate) bool {
 	return g.CA == fingerprint(ca.RawSubjectPublicKeyInfo)
 }
 
-// grantPrometheus records a new certificate, and returns its encrypted file. An earlier one of the same CA is withdrawn,
-// unless it ends soon anyway: Prometheus needs it until somebody has copied the new one.
+// grantPrometheus records a new certificate, and returns its encrypted file. The earlier ones of the same CA are withdrawn
+// if an admin has deleted that file. Otherwise Prometheus needs its own until somebody has copied the new one.
 func (g *grantor) grantPrometheus() ([]byte, error) {
 	ca := g.operators.Certificate
 	pair, err := issueFrom(g.operators, pki.Person{Name: prometheusName, Role: operator.Reader}, ca.NotBefore, jobLifetime)
@@ -40,12 +42,18 @@ func (g *grantor) grantPrometheus() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.Prometheus.isFrom(ca) && !isEnding(g.Prometheus.Certificate.Expires, []*x509.Certificate{ca}) {
-		g.Withdrawn = append(g.Withdrawn, g.Prometheus.Certificate)
-	}
+	old := g.Prometheus
 	g.Prometheus = prometheusGrant{
 		Certificate: certificate{prometheusName, operator.ClientOf(parsed.Leaf).Serial, parsed.Leaf.NotAfter},
 		CA:          fingerprint(ca.RawSubjectPublicKeyInfo),
+	}
+	_, missing := os.Stat(g.dir.Path(clusterdir.PrometheusKey))
+	switch {
+	case !old.isFrom(ca):
+	case missing == nil:
+		g.Prometheus.Renewed = old.Certificate
+	default:
+		g.Withdrawn = append(g.Withdrawn, slices.DeleteFunc([]certificate{old.Renewed, old.Certificate}, certificate.hasExpired)...)
 	}
 	return keyfile.Encrypt(pair, g.key.Recipient())
 }
@@ -75,7 +83,7 @@ func (p *planner) prometheusSteps() []clusterdir.Step {
 		return nil
 	}
 	title := "Give Prometheus the certificate of a reader."
-	if isAccepted && endsSoon {
+	if isAccepted && missing == nil {
 		title = "Renew the certificate of Prometheus. Copy it there, because the present one is valid only until " +
 			p.Prometheus.Certificate.Expires.UTC().Format(time.DateOnly) + "."
 	} else if isAccepted {

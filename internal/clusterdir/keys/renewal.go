@@ -29,8 +29,18 @@ func PastRenewals(dir clusterdir.Directory) Renewals {
 	return g.Renewals
 }
 
-// MayHaveLapsed reports whether a server that has missed a renewal refuses all logins by now.
-func (r Renewals) MayHaveLapsed() bool { return !r.FirstEnd.IsZero() && time.Now().After(r.FirstEnd) }
+// RolesMayHaveExpired reports whether a CA that the login roles have once contained has expired. A server that has missed its
+// renewal or its replacement then refuses all logins. Only an admin can tell.
+func RolesMayHaveExpired(r *clusterdir.Run) bool {
+	if !r.IsAdmin() {
+		return false
+	}
+	if end := PastRenewals(r.Dir).FirstEnd; !end.IsZero() && time.Now().After(end) {
+		return true
+	}
+	login, err := pki.OpenFile(r.Dir.Path(loginKey))
+	return err == nil && slices.ContainsFunc(login.Earlier, func(ca pki.CA) bool { return time.Now().After(ca.Certificate.NotAfter) })
+}
 
 // authority is a CA and the files that contain its certificate.
 type authority struct {

@@ -62,10 +62,10 @@ func RenewNode(ctx context.Context, r *clusterdir.Run, runner nodeops.Runner, si
 	return signer.Grant(ctx, request)
 }
 
-// LoginsHaveExpired reports whether the server refuses an admin's certificate, and the directory has renewed a CA whose
-// earlier certificate has expired. The server does not always say which check has failed.
+// LoginsHaveExpired reports whether the server refuses an admin's certificate, and an earlier CA of the
+// directory has expired. The server does not always say which check has failed.
 func LoginsHaveExpired(ctx context.Context, r *clusterdir.Run, v clusterdir.View) bool {
-	if !r.IsAdmin() || !v.IsEstablished() || !keys.PastRenewals(r.Dir).MayHaveLapsed() {
+	if !v.IsEstablished() || !keys.RolesMayHaveExpired(r) {
 		return false
 	}
 	login, err := r.Access.Login(ctx, v, clusterdir.AdminLogin)

@@ -101,9 +101,8 @@ func (l *logins) trustPresentKeys(ctx context.Context) error {
 
 func (l *logins) additions() roles.Plan { return l.replacement.Begin(l.roles) }
 
-func (l *logins) renewals() roles.Plan {
-	return l.roles.Renew([]*x509.Certificate{l.root.Signer().Certificate, l.root.Certificate}, l.isSpent)
-}
+// renewals leaves the root CA to expire once there is a login CA, because a former admin knows its key.
+func (l *logins) renewals() roles.Plan { return l.roles.Renew(l.root.Signer().Certificate, l.isSpent) }
 
 // isSpent reports whether a CA is an earlier intermediate CA whose certificates have all expired. The agents would report
 // its end.

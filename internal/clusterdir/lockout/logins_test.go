@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
+	"crypto/x509"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -104,5 +105,22 @@ func TestEarlierKeysLoseEveryRoleAndTheirTokens(t *testing.T) {
 		if err := l.admin.Client.Read(ctx, policyPath, nil); !vault.IsNotFound(err) {
 			t.Errorf("the policy is left: %v", err)
 		}
+	}
+}
+
+func TestRolesGetNoRenewalOfARootThatAFormerAdminKnows(t *testing.T) {
+	dir := t.TempDir()
+	root, _, err := pki.CreateRoot(dir, "root", pki.Scope{Domains: []string{"vault.test"}}, time.Now().AddDate(2, 0, 0))
+	must.NoError(t, err)
+	expired := must.Get(root.Renewed(time.Now().AddDate(-1, 0, 0))).Certificate
+	l := &logins{root: root, roles: roles.Roles{Ours: []roles.Role{{Name: "admins", CAs: []*x509.Certificate{expired}}}}}
+	if changes := l.renewals().Changes; len(changes) != 1 {
+		t.Errorf("without a former admin, the changes are %v", changes)
+	}
+
+	l.root = withLoginCA(dir, "second")
+
+	if changes := l.renewals().Changes; len(changes) > 0 {
+		t.Errorf("with a former admin, the changes are %v", changes)
 	}
 }

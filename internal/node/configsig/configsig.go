@@ -92,7 +92,7 @@ func (v *Voucher) Verify(p Purpose, digest string, cas []byte, revoked []string)
 	if err := signer.CheckSignature(algorithm, statement(p, digest), v.Signature); err != nil {
 		return fmt.Errorf("its signature is invalid: %w", err)
 	}
-	path, err := pathTo(cas, chain)
+	path, err := pathTo(cas, chain, revoked)
 	if err != nil {
 		return fmt.Errorf("its signer is not an operator: %w", err)
 	}
@@ -108,7 +108,7 @@ func (v *Voucher) Verify(p Purpose, digest string, cas []byte, revoked []string)
 }
 
 // pathTo verifies a client's chain at any time at which one of the certificates becomes valid.
-func pathTo(cas []byte, chain []*x509.Certificate) ([]*x509.Certificate, error) {
+func pathTo(cas []byte, chain []*x509.Certificate, revoked []string) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{
 		Roots:         certificates.Pool(cas),
 		Intermediates: certificates.Pool(certificates.Encode(chain[1:])),
@@ -118,7 +118,7 @@ func pathTo(cas []byte, chain []*x509.Certificate) ([]*x509.Certificate, error) 
 	if err != nil {
 		return nil, err
 	}
-	for _, renewed := range carenewal.In(chain, roots) {
+	for _, renewed := range carenewal.In(chain, roots, revoked) {
 		options.Roots.AddCert(renewed)
 	}
 	var errs []error

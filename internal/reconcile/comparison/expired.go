@@ -41,7 +41,7 @@ func Overdue(ctx context.Context, r *clusterdir.Run, v clusterdir.View) string {
 	if lockout.LoginsHaveExpired(ctx, r, v) {
 		return ExpiredLogins
 	}
-	if open := v.Select(clusterdir.Node.AllowsGenerateRoot); len(open) > 0 && keys.PastRenewals(r.Dir).MayHaveLapsed() {
+	if open := v.Select(clusterdir.Node.AllowsGenerateRoot); len(open) > 0 && keys.RolesMayHaveExpired(r) {
 		return DescribeRestart(open)
 	}
 	return ""
