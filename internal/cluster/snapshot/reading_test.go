@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,6 +55,16 @@ func TestNodeReplacesABackupThatHasVanished(t *testing.T) {
 		if s.after(time.Minute) == "" || !strings.Contains(s.last.Warning, "vanished") {
 			t.Errorf("with its manifest: %v: %+v", withManifest, s.last)
 		}
+	}
+}
+
+func TestRelayNeedsOnlyOneConnection(t *testing.T) {
+	b := newBucket(t)
+	b.Client().Transport.(*http.Transport).MaxConnsPerHost = 1
+	must.NoError(t, objectstore.Put(t.Context(), b.sink(), "archive", []byte("content")))
+	var sent strings.Builder
+	if err := Relay(t.Context(), b.sink(), "archive", &sent); err != nil || sent.String() != "content" {
+		t.Errorf("the client gets %q: %v", &sent, err)
 	}
 }
 

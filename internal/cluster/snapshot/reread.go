@@ -44,12 +44,18 @@ func (c Contents) staleNotes(cluster string) (names []string) {
 	return names
 }
 
-// Relay copies an archive that is open in a sink to a client. The client may have no access to the sink, so Relay notes
-// the reading for it. Damage is no error here, because the client finds it too.
-func Relay(ctx context.Context, s Sink, name string, archive io.Reader, client io.Writer) error {
-	objects, unlisted := s.List(ctx)
+// Relay copies an archive in a sink to a client. The client may have no access to the sink, so Relay notes the reading
+// for it. Damage is no error here, because the client finds it too.
+func Relay(ctx context.Context, s Sink, name string, client io.Writer) error {
+	objects, unlisted := s.List(ctx) // A sink has one connection, which an open archive occupies.
+	archive, err := s.Open(ctx, name)
+	if err != nil {
+		return err
+	}
 	sent := newCounter()
-	if _, err := io.Copy(io.MultiWriter(client, sent), archive); err != nil {
+	_, err = io.Copy(io.MultiWriter(client, sent), archive)
+	archive.Close()
+	if err != nil {
 		return err
 	}
 	m, unreadable := ReadManifest(ctx, s, name)

@@ -127,15 +127,11 @@ func (a Archivist) download(ctx context.Context, call *worker.Call, p messages.D
 	if err != nil {
 		return missing, err
 	}
-	archive, err := sink.Open(ctx, p.Archive)
+	err = snapshot.Relay(ctx, sink, p.Archive, call)
 	if errors.Is(err, snapshot.ErrNotFound) {
 		return missing, nil
 	}
-	if err != nil {
-		return missing, err
-	}
-	defer archive.Close()
-	return messages.Downloaded{Found: true}, snapshot.Relay(ctx, sink, p.Archive, archive, call)
+	return messages.Downloaded{Found: err == nil}, err
 }
 
 func (a Archivist) record(ctx context.Context, call *worker.Call, p messages.RecordParameters) (struct{}, error) {
