@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -61,6 +63,7 @@ func (m *model) newMachine(which vm.Machine, disk, seedImage []byte) *machine {
 	n := &machine{Machine: which, model: m, root: filepath.Join(m.dir, which.Label), ownKey: certtest.NewKey(m.t), tlsKey: certtest.NewKey(m.t),
 		image: operator.Image{Version: string(disk), RootHash: digest.Bytes(disk), FeatureLevel: feature.Current}}
 	n.NodeID = which.Label
+	n.setLineage(lineage.New(time.Now()))
 	attached := must.Get(volume.Open(bytes.NewReader(seedImage)))
 	n.files = must.Get(attached.Files())
 	n.config = must.Get(parseConfig(n.files[seed.Config]))
@@ -73,6 +76,14 @@ func (m *model) newMachine(which vm.Machine, disk, seedImage []byte) *machine {
 
 func parseConfig(content []byte) (*node.Config, error) {
 	return node.Parse(seed.Config, content, node.ImageOf("vault", nil))
+}
+
+func (n *machine) lineage() lineage.ID { return lineage.Read(filepath.Join(n.root, lineage.Directory)) }
+
+func (n *machine) setLineage(id lineage.ID) {
+	folder := filepath.Join(n.root, lineage.Directory)
+	must.Do(os.MkdirAll(folder, 0o700))
+	must.Do(lineage.Write(folder, id))
 }
 
 func (n *machine) boot() {
@@ -122,6 +133,7 @@ func (n *machine) advance() {
 		if other := n.model.runningAt(node.Host(leader.Address)); other != nil && other.condition().Serves() {
 			n.data = other.data
 			n.challenge = other.data.seal
+			n.setLineage(other.lineage())
 			return
 		}
 	}

@@ -196,7 +196,7 @@ func (n *machine) backUp(ctx context.Context, _ *worker.Call) (snapshot.Result, 
 	c := n.config.Snapshot
 	taker := snapshot.Taker{Options: snapshot.Options{Source: n, Sinks: n.sinks(), Recipients: c.Recipients, Every: c.Every,
 		Retention: snapshot.Retention{For: c.KeepFor, Least: c.KeepLeast, Most: c.KeepMost}, Escrow: certificates.EscrowOf(n.chain()...),
-		ClusterName: n.config.Cluster.Name, NodeID: n.NodeID, Server: "vault", Now: time.Now, Log: noLog}}
+		ClusterName: n.config.Cluster.Name, Lineage: n.lineage(), NodeID: n.NodeID, Server: "vault", Now: time.Now, Log: noLog}}
 	unlock()
 	taken, err := taker.Run(ctx, true)
 	return taken, errors.Join(err, n.memory().NoteRun(taken))

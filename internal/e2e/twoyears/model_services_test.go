@@ -46,7 +46,11 @@ func (p *process) fetchBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = offers.Newest().Fetch(ctx, copies)
+	record, err := r.Dir.Record()
+	if err != nil {
+		return err
+	}
+	_, err = offers.ChosenBy(record.Family()).Newest().Fetch(ctx, copies)
 	return err
 }
 
