@@ -212,7 +212,7 @@ func printSnapshot(out io.Writer, r snapshot.Result) {
 			fmt.Fprintf(out, "%s: no snapshot due, the last one is %s\n", s.Sink, s.Archive)
 		}
 		if i := s.Ignored; i != nil && *i != (snapshot.Ignored{}) {
-			fmt.Fprintf(out, "%s: backups that are left alone: %d of other clusters, %d unverified, %d with a wrong date\n", s.Sink, i.OtherCluster, i.Unverified, i.WrongDate)
+			fmt.Fprintf(out, "%s: backups that are left alone: %d of other clusters, %d unverified, %d with a wrong date\n", s.Sink, i.OtherCluster+i.OtherLineage, i.Unverified, i.WrongDate)
 		}
 		if s.Removed > 0 {
 			fmt.Fprintf(out, "%s: deleted %d expired files\n", s.Sink, s.Removed)

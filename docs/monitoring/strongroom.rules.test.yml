@@ -403,6 +403,7 @@ tests:
       - {series: 'hostcheck_snapshot_failed{instance="n2", sink="s3:b"}', values: '1x40'}
       - {series: 'hostcheck_snapshot_run_failed{instance="n3"}', values: '1x40'}
       - {series: 'hostcheck_snapshot_ignored_archives{instance="n1", sink="s3:a", reason="other_cluster"}', values: '7x40'}
+      - {series: 'hostcheck_snapshot_ignored_archives{instance="n1", sink="s3:a", reason="other_lineage"}', values: '9x40'}
       - {series: 'hostcheck_snapshot_ignored_archives{instance="n1", sink="s3:a", reason="wrong_date"}', values: '0x40'}
       - {series: 'hostcheck_snapshot_ignored_archives{instance="n2", sink="s3:a", reason="wrong_date"}', values: '1x40'}
     alert_rule_test:

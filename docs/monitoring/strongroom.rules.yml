@@ -557,7 +557,7 @@ groups:
           summary: "The backups of {{ or $labels.node $labels.instance }} have been failing for two hours"
           description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this. See imagebuild help backup-fails."
       - alert: StrongroomSnapshotIgnored
-        expr: max by (cluster, sink, reason) (hostcheck_snapshot_ignored_archives * on (instance) group_left (cluster) hostcheck_node_info and on (instance) hostcheck_snapshot_active == 1) > 0
+        expr: max by (cluster, sink, reason) (hostcheck_snapshot_ignored_archives{reason!="other_lineage"} * on (instance) group_left (cluster) hostcheck_node_info and on (instance) hostcheck_snapshot_active == 1) > 0
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -65,7 +65,7 @@ func (a *Agent) exportSnapshots() {
 	for _, s := range r.Sinks {
 		var ignored map[string]int
 		if i := s.Ignored; i != nil {
-			ignored = map[string]int{"other_cluster": i.OtherCluster, "unverified": i.Unverified, "wrong_date": i.WrongDate}
+			ignored = map[string]int{"other_cluster": i.OtherCluster, "other_lineage": i.OtherLineage, "unverified": i.Unverified, "wrong_date": i.WrongDate}
 		}
 		shown.Sinks = append(shown.Sinks, telemetry.SnapshotsOf{
 			Sink: s.Sink, Archive: s.Archive, Seal: s.Seal, KeyID: s.KeyID, Taken: s.Taken, Verified: s.Verified, Bytes: s.Bytes,

@@ -94,13 +94,11 @@ func TestExpiryCountsOnlyDaysWithPieces(t *testing.T) {
 	}
 }
 
-func TestExpiryLeavesAnotherLineageUntilItHasBeenSilentForAYear(t *testing.T) {
+func TestExpiryLeavesAnotherLineageAlone(t *testing.T) {
 	const own = "20270101T000000Z-0000000c"
 	for name, c := range map[string]struct{ others, ownDays, want []int }{
 		"an original that runs":   {[]int{-900, -1}, []int{-5, -4, -3, -2, 0}, []int{-900, -4, -3, -2, -1, 0}},
-		"an original that is off": {[]int{-900, -300}, []int{-3, -2, -1, 0}, []int{-900, -300, -3, -2, -1, 0}},
-		"a copy of an archive":    {[]int{-900, -800}, []int{0}, []int{-900, -800, 0}},
-		"an ancestor":             {[]int{-900, -366}, []int{-3, -2, -1, 0}, []int{-3, -2, -1, 0}},
+		"an original that is off": {[]int{-900, -800}, []int{-3, -2, -1, 0}, []int{-900, -800, -3, -2, -1, 0}},
 	} {
 		store := In(snapshot.File{Directory: t.TempDir()}, "prod")
 		other, _ := newWriter(t)

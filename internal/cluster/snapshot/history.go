@@ -20,8 +20,6 @@ type History struct {
 	Jumps int64 `json:"clock_jumps_seconds,omitempty"`
 	// Unfinished lists the cluster's archives without a manifest, each with the steady time at which a backup first saw it.
 	Unfinished map[string]int64 `json:"unfinished,omitempty"`
-	// Related lists the newest archive of each other lineage in the same way.
-	Related map[string]int64 `json:"related,omitempty"`
 }
 
 const (
@@ -100,12 +98,6 @@ func (v inventory) next(m Manifest, every time.Duration) History {
 	for _, name := range slices.Sorted(slices.Values(v.unfinished)) {
 		if name != m.Archive && len(h.Unfinished) < maxUnfinished {
 			h.Unfinished[name] = cmp.Or(last.Unfinished[name], m.Taken.Unix()-h.Jumps)
-		}
-	}
-	h.Related = map[string]int64{}
-	for _, backups := range v.relatedLineages() {
-		if newest := backups[0].Archive; len(h.Related) < maxUnfinished {
-			h.Related[newest] = cmp.Or(last.Related[newest], m.Taken.Unix()-h.Jumps)
 		}
 	}
 	return h

@@ -38,15 +38,6 @@ func (v inventory) counted() []backup {
 	return slices.DeleteFunc(slices.Clone(v.own), func(b backup) bool { return b.misdated })
 }
 
-// relatedLineages groups the backups of the other lineages, the newest first.
-func (v inventory) relatedLineages() map[lineage.ID][]backup {
-	lineages := map[lineage.ID][]backup{}
-	for _, b := range v.related {
-		lineages[b.Lineage] = append(lineages[b.Lineage], b)
-	}
-	return lineages
-}
-
 // sinkIndex is a sink as one cluster sees it. It reads each manifest once, since a manifest never changes.
 type sinkIndex struct {
 	Sink
@@ -59,7 +50,7 @@ func newShelf(s Sink, clusterName, clusterID string) *sinkIndex {
 	return &sinkIndex{Sink: s, name: clusterName, id: clusterID, manifests: map[string]Manifest{}}
 }
 
-func (s *sinkIndex) named(archive string) bool { return namedBy(Owner(s.id, s.lineage), archive) }
+func (s *sinkIndex) named(archive string) bool { return NamedBy(Owner(s.id, s.lineage), archive) }
 
 // Orphans returns the manifests, the results of restore tests and the notes that a cluster has left without their archives.
 func Orphans(ctx context.Context, s Sink, clusterName, clusterID string, l lineage.ID) ([]string, error) {

@@ -18,10 +18,6 @@ type Retention struct {
 // unfinished is how long an archive without a manifest may still be in the process of being written.
 const unfinished = 24 * time.Hour
 
-// relatedLasts is the least time for which another lineage keeps all its backups after its last one. Nothing but that
-// silence tells a cluster that was lost from one that is switched off while a copy of it runs.
-const relatedLasts = 365 * 24 * time.Hour
-
 // expired returns what the rules do not keep, as groups of files. An archive is old only if both its date and the steady time say so.
 func (r Retention) expired(v inventory, now time.Time, every time.Duration) (groups [][]string) {
 	counted := v.counted()
@@ -39,16 +35,6 @@ func (r Retention) expired(v inventory, now time.Time, every time.Duration) (gro
 	for _, name := range v.unfinished {
 		if seen, ok := counted[0].Unfinished[name]; ok && steady-seen > int64(unfinished/time.Second) {
 			groups = append(groups, []string{name})
-		}
-	}
-	for _, backups := range v.relatedLineages() {
-		seen, isKnown := counted[0].Related[backups[0].Archive]
-		hasEnded := isKnown && steady-seen > int64(max(r.For, relatedLasts)/time.Second)
-		if !hasEnded {
-			continue
-		}
-		for _, b := range slices.Backward(backups) { // The newest goes last, because it dates the silence.
-			groups = append(groups, b.files())
 		}
 	}
 	for _, name := range slices.Concat(v.orphans, v.staleNotes) {

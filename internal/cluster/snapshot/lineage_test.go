@@ -23,7 +23,7 @@ func TestCopyNeitherCountsNorThinsOutTheBackupsOfTheOriginal(t *testing.T) {
 	last := s.backups(20)[19]
 	s.has(originals...)
 	s.lacks(first)
-	s.ignores(Ignored{})
+	s.ignores(Ignored{OtherLineage: len(originals)})
 
 	s.Lineage = lineage.Unnamed
 	if s.after(time.Minute) == "" {
@@ -32,17 +32,13 @@ func TestCopyNeitherCountsNorThinsOutTheBackupsOfTheOriginal(t *testing.T) {
 	s.has(last)
 }
 
-func TestBackupsOfAnotherLineageGoAfterAYearOfSilence(t *testing.T) {
+func TestBackupsOfAnotherLineageStayHoweverLongItIsSilent(t *testing.T) {
 	s := newSite(t)
 	s.Every = 30 * day
-	ancestors := s.backups(2)
+	archived := s.backups(2)
 	s.Lineage = ofCopy
-	s.backups(6)
-	s.after(5 * year) // The clock jumps.
-	s.backups(6)
-	s.has(ancestors...)
-	s.backups(2)
-	s.lacks(ancestors[0], ancestors[1], ancestors[1]+manifestSuffix)
+	s.backups(40)
+	s.has(archived...)
 }
 
 func TestNewestIsThatOfTheFamily(t *testing.T) {

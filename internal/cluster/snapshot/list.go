@@ -85,7 +85,7 @@ func ListLatest(ctx context.Context, s Sink, cluster string, owners ...string) L
 		if !IsNamedAfter(cluster, a.Name) || !there.has(a.Name+manifestSuffix) {
 			return false
 		}
-		hasNamed := func(owner string) bool { return namedBy(owner, a.Name) }
+		hasNamed := func(owner string) bool { return NamedBy(owner, a.Name) }
 		k := kind{slices.IndexFunc(owners, hasNamed), there.has(a.Name + rehearsalSuffix)}
 		if !inFuture(a.Taken, time.Now()) {
 			seen[k]++

@@ -104,8 +104,8 @@ func mark(owner, stem string) string {
 	return hex.EncodeToString(sum[:2]) + archiveSuffix
 }
 
-// namedBy reports whether the name of an archive carries the mark of a cluster.
-func namedBy(owner, archive string) bool {
+// NamedBy reports whether the name of an archive carries the mark of an [Owner].
+func NamedBy(owner, archive string) bool {
 	stem := archive[:max(0, len(archive)-len("0000"+archiveSuffix))]
 	return owner != "" && archive == stem+mark(owner, stem)
 }

@@ -44,9 +44,10 @@ type SinkResult struct {
 
 // Ignored counts the archives that carry the cluster's name, but are neither counted as its backups nor deleted.
 type Ignored struct {
-	OtherCluster int `json:"other_cluster"` // their manifest contains another cluster id
-	Unverified   int `json:"unverified"`    // they are damaged, or no readable manifest says which cluster wrote them
-	WrongDate    int `json:"wrong_date"`    // they are dated in the future, or name and manifest disagree about the date
+	OtherCluster int `json:"other_cluster"`           // their manifest contains another cluster id
+	OtherLineage int `json:"other_lineage,omitempty"` // a copy of the cluster has taken them, or its original
+	Unverified   int `json:"unverified"`              // they are damaged, or no readable manifest says which cluster wrote them
+	WrongDate    int `json:"wrong_date"`              // they are dated in the future, or name and manifest disagree about the date
 }
 
 func (r *SinkResult) setArchive(m Manifest) {

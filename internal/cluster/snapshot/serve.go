@@ -86,7 +86,7 @@ func (t *Taker) tear(ctx context.Context) (raftdata.Tear, error) {
 }
 
 func (v inventory) ignored() *Ignored {
-	out := &Ignored{Unverified: len(v.unverified), WrongDate: len(v.own) - len(v.counted())}
+	out := &Ignored{OtherLineage: len(v.related), Unverified: len(v.unverified), WrongDate: len(v.own) - len(v.counted())}
 	for _, n := range v.foreign {
 		out.OtherCluster += n
 	}
