@@ -1,6 +1,11 @@
 package clusterdir
 
-import "github.com/strongroom/strongroom/internal/node/lineage"
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/node/lineage"
+)
 
 // Family returns the lineages of the cluster that the record describes. It is nil if it describes none.
 func (r Record) Family() *lineage.Family {
@@ -18,17 +23,27 @@ func (r *Record) SetFamily(f *lineage.Family) {
 	}
 }
 
-// FamilyIn is [Record.Family], but takes the cluster's lineage from the nodes that serve.
+// FamilyIn is [Record.Family], but takes the cluster's lineage from the nodes.
 func (r Record) FamilyIn(v View) *lineage.Family {
-	reporting := v.Select(func(n Node) bool { return n.Serves() && n.Status.Backups != nil })
-	if len(reporting) == 0 {
-		return r.Family()
+	if id, isKnown := v.lineage(); isKnown {
+		return r.Family().Serving(id)
 	}
-	asked := reporting[0]
-	for _, n := range reporting {
-		if n.IsActive() {
-			asked = n
+	return r.Family()
+}
+
+// lineage asks the active node, or else the other members if they agree. A node without data has only drawn one.
+func (v View) lineage() (_ lineage.ID, isKnown bool) {
+	var named []lineage.ID
+	for _, n := range v.Select(func(n Node) bool { return n.Answers() && n.Status.Backups != nil }) {
+		switch n.Status.Server.State {
+		case operator.ServerActive:
+			return n.Status.Backups.Lineage, true
+		case operator.ServerStandby, operator.ServerLeaderless, operator.ServerSealed:
+			named = append(named, n.Status.Backups.Lineage)
 		}
 	}
-	return r.Family().Serving(asked.Status.Backups.Lineage)
+	if len(slices.Compact(named)) != 1 {
+		return lineage.Unnamed, false
+	}
+	return named[0], true
 }

@@ -91,9 +91,6 @@ func (d *destroyer) run(ctx context.Context) error {
 
 // recordLineage lets the machines say whose backups are theirs, because this copy of the directory may name another lineage.
 func (d *destroyer) recordLineage() error {
-	if !d.view.Serves() {
-		return nil
-	}
 	return d.Dir.UpdateRecord(func(r *clusterdir.Record) { r.SetFamily(r.FamilyIn(d.view)) })
 }
 

@@ -65,8 +65,8 @@ func assess(s *search, proofs *shares.State) *assessor {
 	a := &assessor{search: s}
 	a.Copy = s.newest
 	a.Latest = s.newestOfSuccessors()
-	a.checkRecordedLineage()
 	a.checkSchedule()
+	a.checkRecordedLineage()
 	a.checkCopy()
 	a.checkPlace()
 	a.checkRejected()

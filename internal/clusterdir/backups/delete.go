@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
@@ -42,7 +43,7 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 	// The copies go last, so that nothing is lost here while a store cannot be reached.
 	replaced := snapshot.File{Directory: r.Dir.Path(CopiesDir + "/" + snapshot.ReplacedFolder)}
 	for _, place := range append(places, replaced, snapshot.File{Directory: r.Dir.Path(CopiesDir)}) {
-		isSharedFolder := !snapshot.IsStore(place.Name()) && r.Dir.SharedBackups() != ""
+		isSharedFolder := !snapshot.IsStore(place.Name()) && isLink(r.Dir.Path(CopiesDir))
 		if isSharedFolder && record.ClusterID == "" {
 			remaining = append(remaining, place.Name())
 			continue
@@ -64,6 +65,11 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 		}
 	}
 	return remaining, nil
+}
+
+func isLink(path string) bool {
+	_, err := os.Readlink(path)
+	return err == nil
 }
 
 // deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -86,5 +87,28 @@ func TestCopyDeletesOnlyItsOwnBackups(t *testing.T) {
 	left := must.Get(store.List(t.Context()))
 	if isEmptied || len(left) != 2 || left[0].Name != original.Archive {
 		t.Errorf("emptied: %v, and these are left: %v", isEmptied, left)
+	}
+}
+
+// inCloud is a platform whose bucket is not the user's.
+type inCloud struct{ clusterdir.Provider }
+
+func (inCloud) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: "prod"} }
+
+func (inCloud) Credentials(context.Context, *clusterdir.Run) ([]string, error) { return nil, nil }
+
+func TestCopyDeletesNoAncestorsThroughALink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must.NoError(t, os.Mkdir("drill", 0o700))
+	original := snapshottest.Backup{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Write(t, "shared")
+	must.NoError(t, os.Symlink("../shared", "drill/backups"))
+	r := &clusterdir.Run{Dir: "drill", Provider: inCloud{}}
+	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+		record.ClusterID = "id"
+		record.SetFamily(record.Family().Serving(lineage.New(time.Now())))
+	}))
+	must.Get(Delete(t.Context(), r))
+	if !(snapshot.File{Directory: "shared"}).Has(original.Archive) {
+		t.Error("the original's backup was deleted")
 	}
 }

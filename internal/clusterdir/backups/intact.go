@@ -42,7 +42,20 @@ func (s *search) chooseNewest(ctx context.Context) {
 	if hidesStored {
 		s.try(ctx, s.stored[0], nil)
 	}
+	s.checkManifests()
 	s.checkStoredIsListed()
+}
+
+// checkManifests keeps an older backup from standing in for one whose manifest is damaged.
+func (s *search) checkManifests() {
+	var usable time.Time
+	if s.newest != nil {
+		usable = s.newest.Taken
+	}
+	if len(s.invalid) > 0 && snapshot.Supersedes(s.invalid[0].Taken, usable) {
+		o := s.invalid[0]
+		s.reject(fmt.Errorf("%s in %s cannot be used: %s", o.Archive, s.placeOf(o), o.InvalidManifest))
+	}
 }
 
 // try returns nil for an archive that cannot be used.

@@ -77,8 +77,12 @@ func (s *search) clusterID() string {
 func (s *search) selectOwn(local, stored backupfetch.Offers) {
 	hasID := func(o backupfetch.ArchiveRef) bool {
 		mayBeAny := s.state.clusterID == "" && !s.view.Serves()
-		return mayBeAny || o.ClusterID == s.clusterID()
+		return o.InvalidManifest == "" && (mayBeAny || o.ClusterID == s.clusterID())
 	}
+	s.invalid = local.With(stored).Select(func(o backupfetch.ArchiveRef) bool {
+		hasNamed := func(owner string) bool { return snapshot.NamedBy(owner, o.Archive) }
+		return o.InvalidManifest != "" && slices.ContainsFunc(s.owners(), hasNamed)
+	})
 	s.related = local.With(stored).Select(hasID)
 	counted := s.related.ChosenBy(s.state.family)
 	if s.view.Serves() && !Restoring(s.run.Dir) {

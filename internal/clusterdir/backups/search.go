@@ -44,6 +44,7 @@ type search struct {
 
 	local, stored backupfetch.Offers
 	related       backupfetch.Offers // of all lineages with the cluster's id
+	invalid       backupfetch.Offers // the cluster's archives whose manifest is damaged
 	unlisted      error              // why a place could not be searched
 	unopened      error              // why a stranger could not list the stores
 	newest        *Copy              // nil: none is usable

@@ -73,7 +73,7 @@ func RecordStored(dir clusterdir.Directory, i clusterdir.Image) error {
 }
 
 // Prune deletes the obsolete images that this directory has kept. It leaves the folder of a restore alone, and
-// the images of the cluster from which this one was restored.
+// the images of other lineages.
 // ownRootHashes identify its images that have an earlier signing key.
 func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete func(clusterdir.Image) bool) {
 	signer, err := signerOf(l.run.Dir)
@@ -82,7 +82,7 @@ func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete 
 		isOwnImage := c.signer == signer || slices.Contains(ownRootHashes, c.Image.RootHash)
 		isOwn := isOwnImage && c.cluster == l.run.Provider.Cluster().Name
 		isInOwnPlace := c.InStore() || c.store.Name() == l.local().Name()
-		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) || l.mayServeAncestor(ctx, c) {
+		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) || l.mayServeOthers(ctx, c) {
 			continue
 		}
 		err := c.store.Remove(ctx, c.name())
@@ -98,9 +98,9 @@ func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete 
 // keptAhead is by how much an image may be kept before the first backup that needs it.
 const keptAhead = 2 * 24 * time.Hour
 
-// mayServeAncestor reports whether a backup of an earlier lineage beside an image may need it. That lineage may still
-// run, if this cluster is only a copy.
-func (l *Listing) mayServeAncestor(ctx context.Context, c Copy) bool {
+// mayServeOthers reports whether a backup of another lineage beside an image may need it. This directory may be that of a
+// copy, which is older than the original's last restore, or has forgotten its own cluster.
+func (l *Listing) mayServeOthers(ctx context.Context, c Copy) bool {
 	record, err := l.run.Dir.Record()
 	listing := snapshot.List(ctx, c.store)
 	if err != nil || listing.Error != "" {
@@ -108,11 +108,11 @@ func (l *Listing) mayServeAncestor(ctx context.Context, c Copy) bool {
 	}
 	family := record.Family()
 	return slices.ContainsFunc(listing.Archives, func(a snapshot.Listed) bool {
-		if family == nil || a.Manifest == nil || a.Manifest.ClusterName != c.cluster {
+		if a.Manifest == nil || a.Manifest.ClusterName != c.cluster {
 			return false
 		}
-		isAncestors := a.Manifest.Lineage != family.Own && !family.Excludes(a.Manifest.Lineage)
-		return isAncestors && c.written.Before(a.Taken.Add(keptAhead))
+		isOwn := family != nil && a.Manifest.Lineage == family.Own
+		return !isOwn && c.written.Before(a.Taken.Add(keptAhead))
 	})
 }
 

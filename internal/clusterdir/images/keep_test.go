@@ -84,16 +84,23 @@ func TestCopyLeavesTheImagesOfItsOriginal(t *testing.T) {
 	v := newImage(t, 16)
 	must.NoError(t, listingOf(t, v).Keep(t.Context(), v.image))
 	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
-	snapshottest.Backup{Recipient: recipient}.Write(t, v.dir.Path(clusterdir.BackupsDir))
-	leftBy := func(own lineage.ID) int {
-		must.NoError(t, v.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Lineage: own} }))
+	const before, original, after = "20260101T000000Z-0000000a", "20260201T000000Z-0000000b", "20260301T000000Z-0000000c"
+	snapshottest.Backup{Recipient: recipient, Lineage: original}.Write(t, v.dir.Path(clusterdir.BackupsDir))
+	leftBy := func(record clusterdir.Record) int {
+		must.NoError(t, v.dir.UpdateRecord(func(r *clusterdir.Record) { *r = record }))
 		listingOf(t, v).Prune(t.Context(), nil, func(clusterdir.Image) bool { return true })
 		return len(listingOf(t, v).Copies)
 	}
-	if leftBy(lineage.New(time.Now())) != 1 {
-		t.Error("a copy has deleted the original's image")
+	for name, record := range map[string]clusterdir.Record{
+		"a copy": {ClusterID: "id", Lineage: after, Ancestors: []lineage.ID{original}},
+		"a copy from before the original's restore": {ClusterID: "id", Lineage: after, Ancestors: []lineage.ID{before}},
+		"a copy that was destroyed and forgotten":   {},
+	} {
+		if leftBy(record) != 1 {
+			t.Fatalf("%s has deleted the original's image", name)
+		}
 	}
-	if leftBy(lineage.Unnamed) != 0 {
+	if leftBy(clusterdir.Record{ClusterID: "id", Lineage: original}) != 0 {
 		t.Error("the original cannot delete its image")
 	}
 }

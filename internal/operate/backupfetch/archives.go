@@ -28,8 +28,10 @@ type ArchiveRef struct {
 	Bytes     int64            // that the place contains
 	Reading   snapshot.Reading // of the archive in that place
 	Vanished  bool             // only its manifest is left; see [snapshot.Listed]
-	download  func(context.Context, io.Writer) error
-	note      func(ctx context.Context, outcome error) // nil: the node that sends the archive notes the reading
+	// InvalidManifest says why only the name and the date are known. Only [LatestIn] returns such an archive.
+	InvalidManifest string
+	download        func(context.Context, io.Writer) error
+	note            func(ctx context.Context, outcome error) // nil: the node that sends the archive notes the reading
 }
 
 // Note remembers in the archive's place what a complete reading has found.
@@ -59,7 +61,7 @@ func OnNodes(ctx context.Context, nodes []*nodeclient.Node) (Offers, error) {
 	for _, o := range nodeclient.Each(ctx, nodes, onNode) {
 		all = append(all, o.Result...)
 		if o.Err != nil {
-			errs = append(errs, fmt.Errorf("list the backups of %s: %w", o.Node.Address, explain(o.Err)))
+			errs = append(errs, fmt.Errorf("list the backups of %s: %w", o.Node.Address, o.Err))
 		}
 	}
 	return all.sorted(), errors.Join(errs...)
@@ -105,11 +107,6 @@ func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Off
 	return offers, err
 }
 
-// explain recognizes a node of 0.5.0, which does not know the role fetcher.
-func explain(err error) error {
-	return err
-}
-
 // InStores lists object stores. With an error, it still returns what the others offer.
 func InStores(ctx context.Context, blocks []node.SnapshotSink, user snapshot.User) (Offers, error) {
 	var offers Offers
@@ -137,9 +134,23 @@ func LatestIn(ctx context.Context, cluster string, owners []string, sinks ...sna
 	var offers Offers
 	var errs []error
 	for _, sink := range sinks {
-		errs = append(errs, offers.addListing(sink, snapshot.ListLatest(ctx, sink, cluster, owners...)))
+		listing := snapshot.ListLatest(ctx, sink, cluster, owners...)
+		errs = append(errs, offers.addListing(sink, listing))
+		offers.addInvalid(listing)
 	}
 	return offers.sorted(), errors.Join(errs...)
+}
+
+func (all *Offers) addInvalid(listing snapshot.Listing) {
+	if listing.Error != "" { // The manifests may only be out of reach.
+		return
+	}
+	for _, a := range listing.Archives {
+		if a.Manifest == nil && !a.Vanished {
+			*all = append(*all, ArchiveRef{Manifest: snapshot.Manifest{Archive: a.Name, Taken: a.Taken}, Place: listing.Sink,
+				InStore: snapshot.IsStore(listing.Sink), InvalidManifest: a.Problem})
+		}
+	}
 }
 
 func (all *Offers) addListing(sink snapshot.Sink, listing snapshot.Listing) error {

@@ -18,7 +18,7 @@ func Report(ctx context.Context, nodes []*nodeclient.Node, directory string, new
 	var errs []error
 	for _, n := range nodes {
 		if err := reportTo(ctx, n, newest, rehearsal); err != nil {
-			errs = append(errs, fmt.Errorf("report to %s: %w", n.Address, explain(err)))
+			errs = append(errs, fmt.Errorf("report to %s: %w", n.Address, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -31,6 +31,12 @@ func (s *served) storeBackup() string {
 	return filepath.Join(folder, usualBackup().Write(s.t, folder).Archive)
 }
 
+func (s *served) damageManifest(age time.Duration) {
+	b := usualBackup()
+	b.Age = age
+	must.Do(os.WriteFile(s.dir.Path("backups/"+s.addBackup(b).Archive+".json"), []byte("{"), 0o600))
+}
+
 // damage flips the last bit of a file, and moves its time of modification.
 func damage(path string, later time.Duration) {
 	modified := must.Get(os.Stat(path)).ModTime().Add(later)
@@ -79,7 +85,9 @@ func TestOnlyAnIntactBackupOfTheClusterItselfCounts(t *testing.T) {
 			s.storeBackup()
 			s.Nodes[1].Status.Backups.Stored = operator.BackupEvent{At: time.Now().Add(-time.Minute), ClusterID: "id"}
 		}, "vanished", "vanished", "Take Copy"},
-		"changed in the bucket": {func(s *served) { damage(s.storeBackup(), time.Minute) }, "nobody has recently read", "damaged", "Take Copy"},
+		"damaged manifest":       {func(s *served) { s.damageManifest(0) }, "damaged", "damaged", "Take Copy"},
+		"older damaged manifest": {func(s *served) { s.damageManifest(24 * time.Hour) }, "", "", ""},
+		"changed in the bucket":  {func(s *served) { damage(s.storeBackup(), time.Minute) }, "nobody has recently read", "damaged", "Take Copy"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onNodes := snapshot.File{Directory: t.TempDir()}
