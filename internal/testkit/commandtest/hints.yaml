@@ -47,8 +47,11 @@ unprinted:
     cmd/imagebuild/node_recover.go --risk-quorum: [node recover, node recover discard-copies, node recover recovery-mode, node recover undo]
 
     # The commands below "node recover" share one function, and these do not use its plan of a recovery.
-    cmd/imagebuild/node_recover.go --keep: &unplanned [node recover discard-copies, node recover generate-root]
-    internal/operate/nodeops/plan.go --no-copy: *unplanned
-    internal/operate/nodeops/plan_missing.go --keep: *unplanned
-    internal/operate/nodeops/plan_rebuild.go --keep: *unplanned
-    internal/operate/nodeops/plan.go --copy: [node recover, node recover discard-copies, node recover generate-root, node recover recovery-mode]
+    cmd/imagebuild/node_recover.go --keep: [node recover discard-copies, node recover generate-root]
+
+    # The same, and up, which selects no nodes, undoes nothing, and says that the flags are those of "node recover".
+    internal/operate/nodeops/plan.go --node: [up]
+    internal/operate/nodeops/plan.go --no-copy: &unplannedOrUp [node recover discard-copies, node recover generate-root, up]
+    internal/operate/nodeops/plan_missing.go --keep: *unplannedOrUp
+    internal/operate/nodeops/plan_rebuild.go --keep: *unplannedOrUp
+    internal/operate/nodeops/plan.go --copy: [node recover, node recover discard-copies, node recover generate-root, node recover recovery-mode, up]
