@@ -44,7 +44,7 @@ func (j *Joiner) find(ctx context.Context, p *pass) (State, error) {
 			j.enter(Prove, "")
 		}
 		leader, all := choose(ctx, j.Identity, candidates, own)
-		if ctx.Err() != nil {
+		if over(ctx) {
 			return false, nil // timed out: the last result explains more
 		}
 		// After the candidates, because the local server is often one of them, and must not vouch for itself.
