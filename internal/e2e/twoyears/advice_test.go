@@ -69,8 +69,8 @@ func (s *story) status(c *computer) (_ []clusterdir.Task, isGreen bool) {
 }
 
 var (
-	forHolders = regexp.MustCompile(`^imagebuild (unseal|rekey approve|shares fetch)`)
-	onlyShows  = regexp.MustCompile(`^imagebuild (node (logs|status)|status|rekey status)|--dry-run`)
+	forHolders = regexp.MustCompile(`^imagebuild (unseal|rekey approve|generate-root approve|shares fetch)`)
+	onlyShows  = regexp.MustCompile(`^imagebuild (node logs|status|rekey status)|--dry-run|--expiry`)
 	// remedy matches the commands within a sentence that destroy no cluster, and have no placeholder.
 	remedy = regexp.MustCompile(`imagebuild (up|unseal|rekey start|rekey cancel|certificate sign) prod( --(replace-machine [\w,-]+|replace-key [\w-]+|allow-outdated|overrule|accept-expired))*( --)?`)
 )

@@ -167,7 +167,7 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 	switch arguments[0] {
 	case "up":
 		arguments = append(arguments, "--yes", "--timeout", "5m")
-	case "unseal", "rekey", "shares", "certificate":
+	case "unseal", "rekey", "generate-root", "shares", "certificate", "destroy":
 		arguments = append(arguments, "--yes")
 	case "snapshot":
 		if arguments[1] == "take" {

@@ -20,11 +20,15 @@ func TestTimePassesInTheLab(t *testing.T) {
 	for _, a := range absences {
 		t.Run(a.name, func(t *testing.T) {
 			w.tell(t, a.name, 0, func(s *story, template string) {
-				a.play(s, template)
+				a.play(s, s.withShortLivedCAs(template))
 				s.site.(containerLab).requireServerOnTheClock(s.onDuty.computer)
 			})
 		})
 	}
+}
+
+func TestFormerHoldersInTheLab(t *testing.T) {
+	newWorkshop(t).tell(t, "former-holders", 0, (*story).requireFormerHoldersToUnseal)
 }
 
 // requireServerOnTheClock reads the date of a new token.

@@ -56,6 +56,7 @@ var commands = map[string]func(*process, context.Context) error{
 	"snapshot take":    (*process).takeBackup,
 	"snapshot fetch":   (*process).fetchBackup,
 	"node reload":      (*process).sendCredentials,
+	"node status":      (*process).acceptExpired,
 	"node context set": (*process).acceptCA,
 }
 
@@ -104,7 +105,7 @@ func (p *process) parse(arguments []string) string {
 	flags.StringVar(&p.clusterCA, "cluster-ca", "", "")
 	flags.String("format", "", "")
 	flags.StringArrayVar(&p.credentials, "credential", nil, "")
-	for _, ignored := range []string{"embed", "all", "allow-unencrypted", "from-store", "newest"} {
+	for _, ignored := range []string{"embed", "all", "allow-unencrypted", "from-store", "newest", "accept-expired"} {
 		flags.Bool(ignored, false, "")
 	}
 	must.NoError(p.model.t, flags.Parse(arguments))
@@ -194,6 +195,21 @@ func (p *process) acceptCA(context.Context) error {
 		f.Contexts[p.argument].ClusterCA = string(must.Get(os.ReadFile(p.clusterCA)))
 		return nil
 	})
+}
+
+func (p *process) acceptExpired(ctx context.Context) error {
+	r, err := p.open()
+	if err != nil {
+		return err
+	}
+	session, err := r.Connect(must.Get(r.Provider.Locate(ctx, r)))
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	session.AcceptExpired = true
+	_, err = session.Members(ctx)
+	return err
 }
 
 func (m *model) logIn(c *computer) (*clusterdir.Login, error) {

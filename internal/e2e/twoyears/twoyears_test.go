@@ -77,6 +77,9 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	for _, a := range absences {
 		t.Run(a.name, func(t *testing.T) { onModel(t, programs, 0, func(s *story) { a.play(s, template) }) })
 	}
+	t.Run("former holders unseal an old backup", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) { s.requireFormerHoldersToUnseal(template) })
+	})
 	t.Run("status calls due what up would do", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
