@@ -25,25 +25,25 @@ func (u *up) planOverdue(ctx context.Context, v clusterdir.View, beginsRestore b
 	expired := u.untriedExpired(v)
 	switch {
 	case renewal.IsOverdue:
-		return u.planAlone(v, renewal.Steps[0], commitWarning)
+		return u.planAlone(v, renewal.Steps, commitWarning)
 	case beginsRestore:
 		return nil, nil
 	case len(expired) > 0:
 		if err := u.checkTakesCAs(expired); err != nil {
 			return nil, err
 		}
-		return u.planAlone(v, u.renewNodesStep(expired))
+		return u.planAlone(v, []clusterdir.Step{u.renewNodesStep(expired)})
 	}
 	return u.planLogins(ctx, v)
 }
 
 // planAlone returns a plan that applies nothing else of the directory.
-func (u *up) planAlone(v clusterdir.View, step clusterdir.Step, warnings ...string) (*plan, error) {
+func (u *up) planAlone(v clusterdir.View, steps []clusterdir.Step, warnings ...string) (*plan, error) {
 	current, err := u.readVersion()
 	if err != nil {
 		return nil, err
 	}
-	return &plan{observation: observation{version: current, view: v}, actions: actions(kindRenew, step), guard: &Guard{},
+	return &plan{observation: observation{version: current, view: v}, actions: actions(kindRenew, steps...), guard: &Guard{},
 		warnings: warnings, isOverdue: true, stepsDone: len(u.done)}, nil
 }
 

@@ -13,8 +13,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -31,13 +33,30 @@ func (u *up) planLogins(ctx context.Context, v clusterdir.View) (*plan, error) {
 	}
 	warnings := restartWarnings(u.Run, false)
 	if lockout.LoginsHaveExpired(ctx, u.Run, v) {
-		return u.planAlone(v, clusterdir.Step{Title: comparison.ExpiredLogins, Do: u.renewLogins}, warnings...)
+		return u.planExpiredLogins(ctx, v, warnings)
 	}
 	open := v.Select(clusterdir.Node.AllowsGenerateRoot)
 	if len(open) == 0 || !u.canLogIn(ctx, v) {
 		return nil, nil
 	}
-	return u.planAlone(v, clusterdir.Step{Title: comparison.DescribeRestart(open), Do: u.closeGenerateRoot}, warnings...)
+	return u.planAlone(v, []clusterdir.Step{{Title: comparison.DescribeRestart(open), Do: u.closeGenerateRoot}}, warnings...)
+}
+
+// planExpiredLogins restarts no server before the key holders can reach it. Their certificates have ended with the CAs.
+func (u *up) planExpiredLogins(ctx context.Context, v clusterdir.View, warnings []string) (*plan, error) {
+	renewals, err := keys.PlanHolderRenewals(u.Run)
+	if err != nil {
+		return nil, err
+	}
+	if len(renewals) > 0 {
+		u.renewedHolders = true
+		return u.planAlone(v, renewals, commitWarning)
+	}
+	if u.renewedHolders {
+		handOver := clusterdir.Task{Text: "The key holders need the renewed " + string(u.Dir) + ", because they must approve a root token."}
+		return nil, &clusterdir.Pending{Tasks: slices.Concat(worktree.Tasks(ctx, u.Dir), []clusterdir.Task{handOver, u.againTask()})}
+	}
+	return u.planAlone(v, []clusterdir.Step{{Title: comparison.ExpiredLogins, Do: u.renewLogins}}, warnings...)
 }
 
 func (u *up) canLogIn(ctx context.Context, v clusterdir.View) bool {

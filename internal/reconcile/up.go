@@ -63,6 +63,8 @@ type runState struct {
 	triedStores      bool
 	// contradictions are those of the last plan.
 	contradictions derived.Differences
+	// renewedHolders means that the key holders' copies of the directory lack their new certificates.
+	renewedHolders bool
 	// lockOutFailure ends the run after its other steps.
 	lockOutFailure error
 }

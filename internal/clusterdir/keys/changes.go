@@ -1,6 +1,9 @@
 package keys
 
 import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -32,4 +35,13 @@ func PlanGrants(r *clusterdir.Run, people []Person) ([]clusterdir.Step, error) {
 		}
 	}
 	return steps, nil
+}
+
+// PlanHolderRenewals returns the steps that renew the certificates of the present key holders, and admit nobody else.
+func PlanHolderRenewals(r *clusterdir.Run) ([]clusterdir.Step, error) {
+	granted, named, err := Changes(r.Dir)
+	if err != nil {
+		return nil, err
+	}
+	return PlanGrants(r, slices.DeleteFunc(granted, func(p Person) bool { return p.Role != operator.Holder || !slices.Contains(named, p) }))
 }

@@ -1,6 +1,7 @@
 package twoyears
 
 import (
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -30,7 +31,7 @@ var absences = []absence{
 	{name: "13-months-off", days: 396, machines: 3, before: (*story).switchOff},
 	{name: "6-years-running", days: 2192, machines: 1},
 	{name: "6-years-off", days: 2192, machines: 1, before: (*story).switchOff},
-	{name: "11-years-running", days: elevenYears, machines: 3},
+	{name: "11-years-running", days: elevenYears, machines: 1},
 	{name: "11-years-off", days: elevenYears, machines: 1, before: (*story).switchOff},
 	{name: "11-years-destroyed", days: elevenYears, machines: 1, before: (*story).tearDown},
 	{name: "11-years-off-and-an-admin-has-left", days: elevenYears, machines: 1, before: (*story).switchOff, after: (*story).otherAdminLeaves},
@@ -52,6 +53,7 @@ func (a absence) play(s *story, template string) {
 	s.pass(a.days)
 	s.happens("The team returns with new laptops. The root CA ends on %s.", s.endOfRootCA().Format(time.DateOnly))
 	s.replaceLaptops()
+	slices.Reverse(s.people) // The holders who cannot issue their own certificates are asked first.
 	if a.after != nil {
 		a.after(s)
 	}

@@ -65,8 +65,13 @@ func (s *story) status(c *computer) (_ []clusterdir.Task, isGreen bool) {
 	if s.checksAgreement {
 		s.requireAgreement(c, report, r.status == 0)
 	}
-	return report.Tasks, r.status == 0
+	tasks := where(report.Tasks, func(task clusterdir.Task) bool { return !needsNewerSoftware.MatchString(task.Text) })
+	onlySoftwareIsOld := r.status == hasTasks && len(tasks) == 0 && len(report.Tasks) > 0
+	return tasks, r.status == 0 || onlySoftwareIsOld
 }
+
+// needsNewerSoftware matches the advice that no story can follow, because Debian and the vendors stay in the present.
+var needsNewerSoftware = regexp.MustCompile(`^image\.(packages|server-support) on |the server's release \S+ (has ended|still has support)`)
 
 var (
 	forHolders = regexp.MustCompile(`^imagebuild (unseal|rekey approve|generate-root approve|shares fetch)`)
@@ -167,7 +172,7 @@ func (s *story) askHolders(text, line string) {
 		if r.status == 0 {
 			enough--
 		}
-		if enough == 0 || strings.Contains(r.stderr, "no rekey is running") {
+		if enough == 0 || strings.Contains(r.stderr, "no rekey is running") || strings.Contains(r.stdout+r.stderr, "The root token is ready") {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"sync"
@@ -20,6 +21,7 @@ const (
 // The exit codes that the team knows.
 const (
 	failed         = 1
+	hasTasks       = 2
 	waitsForPeople = 3
 	interrupted    = 130
 )
@@ -71,6 +73,9 @@ func (s *story) execute(c *computer, line string, stopsAt func(string) bool) res
 	var r result
 	var stdout strings.Builder
 	stderr := &terminal{stopsAt: stopsAt, interrupt: interrupt}
+	if s.holdersStandBy {
+		defer s.standByIfAsked(ctx, c, stderr)()
+	}
 	switch words := split(line); words[0] {
 	case "imagebuild":
 		r.status = s.imagebuild(ctx, c, words[1:], &stdout, stderr)
@@ -100,6 +105,34 @@ func split(line string) []string {
 		words = append(words, strings.Trim(word, "'"))
 	}
 	return words
+}
+
+const standBy = "imagebuild unseal prod --wait"
+
+// standByIfAsked has just enough holders wait for restarts, from the line of a plan that asks for that until the end.
+func (s *story) standByIfAsked(ctx context.Context, admin *computer, shown *terminal) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var waiting sync.WaitGroup
+	start := sync.OnceFunc(func() {
+		holders := where(s.holders(), (*person).hasKey)
+		others := where(holders, func(p *person) bool { return p.computer != admin })
+		needed := s.threshold - (len(holders) - len(others))
+		for _, p := range others[:min(needed, len(others))] {
+			s.pull(p.computer)
+			waiting.Go(func() { s.imagebuild(ctx, p.computer, split(standBy)[1:], io.Discard, io.Discard) })
+		}
+	})
+	stopsAt := shown.stopsAt
+	shown.stopsAt = func(line string) bool {
+		if strings.Contains(line, standBy) {
+			start()
+		}
+		return stopsAt(line)
+	}
+	return func() {
+		cancel()
+		waiting.Wait()
+	}
 }
 
 // tasks reads the list with which up ends.

@@ -143,7 +143,9 @@ func (w workshop) newStory(t *testing.T, name string, seed uint64) *story {
 			must.NoError(t, os.RemoveAll(dir))
 		}
 	})
-	return newStory(t, l, newBucket(t, seed), dir, seed)
+	s := newStory(t, l, newBucket(t, seed), dir, seed)
+	s.holdersStandBy = true
+	return s
 }
 
 func (l containerLab) another(dir string) site {
@@ -167,8 +169,10 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 	switch arguments[0] {
 	case "up":
 		arguments = append(arguments, "--yes", "--timeout", "5m")
-	case "unseal", "rekey", "generate-root", "shares", "certificate", "destroy":
+	case "unseal", "rekey", "generate-root", "shares", "certificate":
 		arguments = append(arguments, "--yes")
+	case "destroy":
+		arguments = append(arguments, "--yes", "--cluster", "prod")
 	case "snapshot":
 		if arguments[1] == "take" {
 			arguments = append(arguments, "--yes")

@@ -75,6 +75,8 @@ type story struct {
 	pending   interruption
 	// checksAgreement adds a dry run of up to each status.
 	checksAgreement bool
+	// holdersStandBy requires a site on which two commands can run at once.
+	holdersStandBy bool
 
 	machines  []int // the numbers in the inventory
 	delivered int

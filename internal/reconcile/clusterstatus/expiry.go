@@ -59,6 +59,9 @@ func (c *collector) checkExpiry() {
 		if isRenewedByUp(e.Entry) {
 			e.Remedy = c.renewalRemedy()
 		}
+		if e.Name == "image.packages" {
+			e.Remedy = "an admin takes the present packages with `" + c.up("--update") + "`"
+		}
 		c.ask(l.Sentence(e) + ": " + e.Remedy)
 	}
 	for _, e := range l.Entries {
