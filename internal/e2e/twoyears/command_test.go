@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"testing"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
@@ -90,6 +91,9 @@ func (s *story) execute(c *computer, line string, stopsAt func(string) bool) res
 	r.stdout = stdout.String()
 	r.stderr = stderr.shown.String()
 	s.note(fmt.Sprintf("    %s$ %s (exit %d)", c.owner, line, r.status))
+	if r.status == failed && testing.Verbose() {
+		fmt.Fprint(s.t.Output(), r.failure())
+	}
 	s.details.WriteString(r.stderr)
 	if !json.Valid([]byte(r.stdout)) {
 		s.details.WriteString(r.stdout)

@@ -68,21 +68,21 @@ func (s *story) bucketKeyIsRotated() bool {
 
 const (
 	// The ballast is larger than a backup that one would read at each status.
-	ballastEntries = 20
+	ballastEntries = 38
 	ballastSize    = 900 << 10
 )
 
 func (s *story) largeBackupRots() bool {
 	s.happens("The data grows to %d MiB. A bit flips in the newest backup.", ballastEntries*ballastSize>>20)
-	fill := func(value func() string) {
-		for i := range ballastEntries {
-			must.NoError(s.t, s.writeSecret(s.onDuty.computer, secret{name: fmt.Sprint("ballast-", i), value: value()}))
-		}
+	var names []string
+	for i := range ballastEntries {
+		names = append(names, fmt.Sprint("ballast-", i))
 	}
-	fill(func() string { return strings.Repeat("x", ballastSize) }) // The server encrypts before it compresses.
+	fill := func(value string) { must.NoError(s.t, s.writeSecrets(s.onDuty.computer, value, names...)) }
+	fill(strings.Repeat("x", ballastSize)) // The server encrypts before it compresses.
 	s.backUpNewSecret()
 	s.bucket.flipBit(s.bucket.newestBackup())
-	fill(func() string { return "none" })
+	fill("none")
 	return true
 }
 

@@ -220,9 +220,11 @@ func (l containerLab) loggedIn(c *computer, script string) (string, error) {
 	return string(output), nil
 }
 
-func (l containerLab) writeSecret(c *computer, s secret) error {
-	c.write("value.txt", s.value)
-	_, err := l.loggedIn(c, fmt.Sprintf("put() { vault write secret/%s value=@value.txt; }; put || { vault secrets enable -path=secret kv; put; }", s.name))
+func (l containerLab) writeSecrets(c *computer, value string, names ...string) error {
+	const script = `put() { vault write "secret/$name" value=@value.txt; }
+for name in %s; do put || { vault secrets enable -path=secret kv; put; }; done`
+	c.write("value.txt", value)
+	_, err := l.loggedIn(c, fmt.Sprintf(script, strings.Join(names, " ")))
 	return err
 }
 

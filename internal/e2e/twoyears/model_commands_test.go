@@ -220,13 +220,18 @@ func (m *model) logIn(c *computer) (*clusterdir.Login, error) {
 	return r.Login(m.t.Context(), clusterdir.AdminLogin)
 }
 
-func (m *model) writeSecret(c *computer, s secret) error {
+func (m *model) writeSecrets(c *computer, value string, names ...string) error {
 	login, err := m.logIn(c)
 	if err != nil {
 		return err
 	}
 	defer login.Close()
-	return login.Client.Write(m.t.Context(), "secret/"+s.name, object{"value": s.value}, nil)
+	for _, name := range names {
+		if err := login.Client.Write(m.t.Context(), "secret/"+name, object{"value": value}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (m *model) readSecret(c *computer, name string) (string, error) {

@@ -194,7 +194,7 @@ func (s *story) checkLockedOut(archive string) error {
 		if _, err := openBackup(former, former, archive); err == nil {
 			problems = append(problems, fmt.Errorf("the former key of %s decrypts the last backup", former.owner))
 		}
-		if s.writeSecret(former, secret{name: "by-" + former.owner, value: "none"}) == nil {
+		if s.writeSecrets(former, "none", "by-"+former.owner) == nil {
 			problems = append(problems, fmt.Errorf("the former key of %s can log in", former.owner))
 		}
 	}

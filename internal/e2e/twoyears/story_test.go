@@ -48,8 +48,8 @@ type site interface {
 	pass(days int)
 	now() time.Time
 
-	// writeSecret and readSecret log in as the admin who owns the computer.
-	writeSecret(c *computer, s secret) error
+	// writeSecrets and readSecret log in as the admin who owns the computer.
+	writeSecrets(c *computer, value string, names ...string) error
 	readSecret(c *computer, name string) (string, error)
 }
 
@@ -156,7 +156,7 @@ func (s *story) letTimePass(chaptersLeft int) {
 
 func (s *story) storeSecret() {
 	next := secret{name: fmt.Sprintf("secret-%08x", s.random.Uint32()), value: fmt.Sprintf("value-%016x", s.random.Uint64())}
-	must.NoError(s.t, s.writeSecret(s.onDuty.computer, next))
+	must.NoError(s.t, s.writeSecrets(s.onDuty.computer, next.value, next.name))
 	next.written = s.now()
 	s.secrets = append(s.secrets, next)
 }
