@@ -30,8 +30,10 @@ func (s *story) copyIsPractised() bool {
 	s.happens("%s practises a restore in another lab. That copy writes a backup to the same bucket.", s.onDuty.owner)
 	drill := s.fork(fmt.Sprint("practice-", len(s.secrets)))
 	drill.expect(drill.onDuty.computer, fetchBackup, 0, "")
+	archive, _, err := lastBackup(drill.onDuty.computer)
+	must.NoError(s.t, err)
 	s.backUpNewSecret()
-	drill.administer(up+" --restore "+copies, maxReferrals)
+	drill.administer(up+" --restore "+archive, maxReferrals)
 	drill.expect(drill.onDuty.computer, takeBackup, 0, "")
 	drill.destroyAll()
 	return true
@@ -93,8 +95,8 @@ func (s *story) backupVanishes() bool {
 	return true
 }
 
-// rotNotice is the number of days for which status may rely on somebody's reading of an image.
-const rotNotice = 31
+// rotNotice is the number of days after which status may no longer rely on somebody's reading of an image.
+const rotNotice = 4
 
 func (s *story) imageRots() bool {
 	s.happens("A bit flips in the image in the bucket, and %d days pass.", rotNotice)
