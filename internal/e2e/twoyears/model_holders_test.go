@@ -3,6 +3,7 @@ package twoyears
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -33,6 +34,11 @@ func (p *process) asHolder(ctx context.Context, act func(holderRun) error) error
 	session, err := r.Connect(location)
 	if err != nil {
 		return err
+	}
+	for address, name := range location.Names {
+		if i := slices.Index(p.nodes, name); i >= 0 {
+			p.nodes[i] = address
+		}
 	}
 	h := holderRun{Holder: holder.New(session, p.identity, p.say), run: r}
 	defer h.Close()
