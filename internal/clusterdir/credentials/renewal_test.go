@@ -55,7 +55,7 @@ func TestCAsAreRenewedWithTheirKeys(t *testing.T) {
 
 			renewal := m.renewal("alice")
 
-			if len(renewal.Steps) != 1 || renewal.IsOverdue != (c.left < 0) || strings.Contains(renewal.Steps[0].Title, "login CA") != c.hasGeneration {
+			if len(renewal.Steps) != 1 || !renewal.IsDue || renewal.IsOverdue != (c.left < 0) || strings.Contains(renewal.Steps[0].Title, "login CA") != c.hasGeneration {
 				t.Fatalf("got %+v", renewal)
 			}
 			must.NoError(t, renewal.Steps[0].Do(t.Context()))
@@ -78,11 +78,11 @@ func TestCAsAreRenewedWithTheirKeys(t *testing.T) {
 	}
 }
 
-func TestNothingIsRenewedEarly(t *testing.T) {
+func TestRenewalIsPossibleBeforeItIsDue(t *testing.T) {
 	m := newTeam(t, usualKeys())
 	m.endCAs(6 * year)
-	if renewal := m.renewal("alice"); len(renewal.Steps) > 0 {
-		t.Errorf("got %v", renewal.Steps)
+	if renewal := m.renewal("alice"); len(renewal.Steps) != 1 || renewal.IsDue {
+		t.Errorf("got %+v", renewal)
 	}
 }
 

@@ -85,12 +85,12 @@ func (a authority) openKey(dir clusterdir.Directory) (pki.CA, error) {
 	return root.CA, nil
 }
 
-// Renewal is the work on the CAs that end soon.
+// Renewal is the work on the CAs that last much less long than new ones.
 type Renewal struct {
-	// Steps is empty if none is due.
+	// Steps is empty if there are none.
 	Steps []clusterdir.Step
-	// IsOverdue means that one of them has expired.
-	IsOverdue bool
+	// IsDue means that one of them ends soon, and IsOverdue that it has expired.
+	IsDue, IsOverdue bool
 }
 
 // PlanRenewal finds nothing unless the person is an admin, because only the keys tell which certificates are the directory's
@@ -112,11 +112,11 @@ func PlanRenewal(r *clusterdir.Run) Renewal {
 		sentences = append(sentences, a.describeRenewal(r.Dir, end))
 		timeLeft = min(timeLeft, time.Until(end))
 	}
-	if timeLeft > pki.RenewalMargin {
+	if len(shortLived) == 0 {
 		return Renewal{}
 	}
 	step := p.step(strings.Join(sentences, " "), func(e *editor) error { return e.renew(shortLived) })
-	return Renewal{Steps: []clusterdir.Step{step}, IsOverdue: timeLeft < 0}
+	return Renewal{Steps: []clusterdir.Step{step}, IsDue: timeLeft <= pki.RenewalMargin, IsOverdue: timeLeft < 0}
 }
 
 func (a authority) describeRenewal(dir clusterdir.Directory, end time.Time) string {

@@ -35,7 +35,7 @@ type Result struct {
 	// Only an admin can find these.
 	Signatures                []string // that the root CA has to make
 	AgentPolicy, Provisioners []clusterdir.Step
-	// Renewals are for the directory's CAs that end soon.
+	// Renewals are for the directory's short-lived CAs.
 	Renewals []clusterdir.Step
 
 	Failed Failures

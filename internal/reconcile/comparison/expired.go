@@ -48,11 +48,16 @@ func Overdue(ctx context.Context, r *clusterdir.Run, v clusterdir.View) string {
 }
 
 // renewals leaves the CA of an adopted cluster alone until its old servers have left, because they have copies of their own.
+// A cloud's CAs are renewed at once, because its group replaces machines however long nobody runs up.
 func renewals(r *clusterdir.Run, v clusterdir.View) []clusterdir.Step {
 	cluster := r.Provider.Cluster()
 	hasOldServers := slices.ContainsFunc(v.Nodes, func(n clusterdir.Node) bool { return v.IsOldServer(cluster, n) })
 	if cluster.Adopted && (hasOldServers || !v.IsEstablished()) {
 		return nil
 	}
-	return keys.PlanRenewal(r).Steps
+	renewal := keys.PlanRenewal(r)
+	if _, isGroup := r.Provider.(Applier); !isGroup && !renewal.IsDue {
+		return nil
+	}
+	return renewal.Steps
 }
