@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
@@ -41,41 +42,43 @@ func (l containerLab) requireServerOnTheClock(c *computer) {
 	}
 }
 
-// longestJump cannot skip the last third of a certificate's life, in which its node renews it.
-const longestJump = roles.NodeLifetime/3 - day
-
 func (l containerLab) now() time.Time { return l.clock.Now() }
 
-// pass starts the units of the nodes' timers after each jump, because systemd does not see it. When no node has got through a
-// renewal for a certificate's whole life, nothing more can happen, and one jump covers the rest.
+// pass starts the units of the nodes' timers after each jump, because systemd does not see it.
 func (l containerLab) pass(days int) {
-	lastSuccess := l.now()
 	for left := time.Duration(days) * day; left > 0; {
-		jump := min(left, longestJump)
-		if l.now().Sub(lastSuccess) > roles.NodeLifetime {
-			jump = left
-		}
+		jump := l.untilNextRenewal(left)
 		l.clock.Advance(jump)
 		left -= jump
-		if l.startOnNodes("hostcheck-renew.service") > 0 {
-			lastSuccess = l.now()
-		}
+		l.startOnNodes("hostcheck-renew.service")
 		l.startOnNodes("hostcheck-snapshot.service")
 	}
 }
 
-// startOnNodes returns the number of running nodes on which the unit has succeeded.
-func (l containerLab) startOnNodes(unit string) (successes int) {
-	const start = `systemctl reset-failed "$0"; exec systemctl start "$0"` // without the limit on starts in a row
-	for _, pid := range l.clock.Processes() {
-		if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); string(name) != "systemd\n" {
-			continue
+// untilNextRenewal leaves a node one attempt, shortly before the end of its certificate.
+func (l containerLab) untilNextRenewal(limit time.Duration) time.Duration {
+	for _, pid := range l.runningNodes() {
+		chain := must.Get(certificates.Parse(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/root%s/tls.crt", pid, node.AgentTLS)))))
+		if wait := (chain[0].NotAfter.Sub(l.now()) - 2*day).Truncate(day); wait > 0 {
+			limit = min(limit, wait)
 		}
+	}
+	return limit
+}
+
+// runningNodes returns their first processes.
+func (l containerLab) runningNodes() []int {
+	return where(l.clock.Processes(), func(pid int) bool {
+		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // It may have ended.
+		return string(name) == "systemd\n"
+	})
+}
+
+func (l containerLab) startOnNodes(unit string) {
+	const start = `systemctl reset-failed "$0"; exec systemctl start "$0"` // without the limit on starts in a row
+	for _, pid := range l.runningNodes() {
 		if err := nstest.Join(l.t.Context(), pid, "sh", "-c", start, unit).Run(); err != nil {
 			l.t.Logf("%s: %s has failed on a node: %v", l.now().Format(time.DateOnly), unit, err)
-			continue
 		}
-		successes++
 	}
-	return successes
 }
