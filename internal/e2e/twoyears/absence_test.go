@@ -27,12 +27,12 @@ const (
 var absences = []absence{
 	{name: "70-days-running", days: 70, machines: 1},
 	{name: "70-days-off", days: 70, machines: 1, before: (*story).switchOff},
-	{name: "13-months-running", days: 396, machines: 3},
+	{name: "13-months-running", days: 396, machines: 1},
 	{name: "13-months-off", days: 396, machines: 3, before: (*story).switchOff},
 	{name: "6-years-running", days: 2192, machines: 1},
 	{name: "6-years-off", days: 2192, machines: 1, before: (*story).switchOff},
 	{name: "11-years-running", days: elevenYears, machines: 1},
-	{name: "11-years-off", days: elevenYears, machines: 1, before: (*story).switchOff},
+	{name: "11-years-off", days: elevenYears, machines: 3, before: (*story).switchOff},
 	{name: "11-years-destroyed", days: elevenYears, machines: 1, before: (*story).tearDown},
 	{name: "11-years-off-and-an-admin-has-left", days: elevenYears, machines: 1, before: (*story).switchOff, after: (*story).otherAdminLeaves},
 }

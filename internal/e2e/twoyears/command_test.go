@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -123,7 +124,11 @@ func (s *story) standByIfAsked(ctx context.Context, admin *computer, shown *term
 		needed := s.threshold - (len(holders) - len(others))
 		for _, p := range others[:min(needed, len(others))] {
 			s.pull(p.computer)
-			waiting.Go(func() { s.imagebuild(ctx, p.computer, split(standBy)[1:], io.Discard, io.Discard) })
+			waiting.Go(func() {
+				for range wait.Every(pause).Attempts(ctx) { // The plan goes on at once, so the server may be down already.
+					s.imagebuild(ctx, p.computer, split(standBy)[1:], io.Discard, io.Discard)
+				}
+			})
 		}
 	})
 	stopsAt := shown.stopsAt

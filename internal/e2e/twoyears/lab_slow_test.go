@@ -190,7 +190,9 @@ func (l containerLab) imagebuild(ctx context.Context, c *computer, arguments []s
 	command := l.command(ctx, c, l.workshop.path("bin/imagebuild"), arguments...)
 	command.Stdout = stdout
 	command.Stderr = stderr
-	must.NoError(l.t, command.Start())
+	if err := command.Start(); ctx.Err() == nil {
+		must.NoError(l.t, err)
+	}
 	_ = command.Wait() // The status says what has happened.
 	return command.ProcessState.ExitCode()
 }
