@@ -233,3 +233,18 @@ func TestRenamedAdminKeepsTheKeys(t *testing.T) {
 	m.write("keys/admins/robert.pub", publicKey("bob"))
 	m.apply("Give the admin robert", "Remove the admin bob")
 }
+
+func TestKnownKeyOfAStoreIsReplacedWithItsID(t *testing.T) {
+	m := newTeam(t, usualKeys())
+	m.write("rack.hcl", `credentials = ["strongroom.snapshot.access=keys/backup-access.age", "strongroom.snapshot.secret=keys/backup-secret.age"]`)
+	must.NoError(t, m.as("alice").WriteSecret(clusterdir.StoreAccessKey, []byte("id")))
+	must.NoError(t, m.as("alice").WriteSecret(clusterdir.StoreSecretKey, []byte("secret")))
+	m.dismissBob()
+
+	m.requireTasks("next-ca", "image", "backup-access.age")
+	commands := keys.Tasks(m.run("alice"), clusterdir.View{})[2].Commands
+	reload := commands[len(commands)-1]
+	if !strings.Contains(reload, "strongroom.snapshot.access=") || !strings.Contains(reload, "strongroom.snapshot.secret=") {
+		t.Errorf("the nodes get only a part of the key: %s", reload)
+	}
+}
