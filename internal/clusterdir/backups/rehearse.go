@@ -126,11 +126,12 @@ func Rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View, o rehea
 		o.Node.Room = cmp.Or(o.Node.Room, int64(dataDisk(active).Size))
 	}
 	if o.Config == "" {
-		certificates, err := os.MkdirTemp("", "strongroom-seal-")
+		var temporary rehearse.TemporaryFolders
+		defer temporary.Remove()
+		certificates, err := temporary.Make("", "strongroom-seal-")
 		if err != nil {
 			return none, err
 		}
-		defer os.RemoveAll(certificates)
 		var login []string
 		o.Config, login, err = localSeal(ctx, r, manifest, certificates)
 		warn(r, err)

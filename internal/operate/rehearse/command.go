@@ -73,7 +73,7 @@ func (r *run) login(ctx context.Context) ([]string, error) {
 
 // connectUser relays a socket, which only this user can reach, to the isolated server. It returns the variables for a client.
 func (s *server) connectUser() (connection []string, disconnect func(), err error) {
-	folder, err := s.temporary.make("", "strongroom-")
+	folder, err := s.temporary.Make("", "strongroom-")
 	if err != nil {
 		return nil, nil, err
 	}

@@ -270,8 +270,10 @@ func (r *run) noteTemporaryKeys(ctx context.Context) (err error) {
 func (r *run) upload(ctx context.Context) error {
 	ctx, cancel := r.server.alive(ctx)
 	defer cancel()
+	r.Print("restoring it in a temporary server on this computer, which changes no cluster")
+	ofServer := func(line string) { r.Print("temporary server: " + line) }
 	restored, err := restore.Run(ctx, restore.Options{Archive: r.Archive, Identities: r.Identities, Address: r.server.client.Address(), Token: r.token,
-		Transport: &http.Transport{DialContext: r.server.dial}, AnySeal: true, Patience: r.Timeout, Print: r.Print})
+		Transport: &http.Transport{DialContext: r.server.dial}, AnySeal: true, Patience: r.Timeout, Print: ofServer})
 	if err != nil {
 		message := hints.Line(err) // its hints are about a node
 		return hints.With(errors.New(message), r.server.log.last())

@@ -39,7 +39,7 @@ type server struct {
 	log         tail
 	dir         string
 	sockets     string // where its plugins listen; the path of a socket below dir could be too long
-	temporary   temporaryFolders
+	temporary   TemporaryFolders
 	cancel      context.CancelFunc
 	ended       chan struct{} // closed when the process has ended
 	crashed     chan struct{} // closed when it has ended by itself after it had begun to listen
@@ -71,7 +71,7 @@ func (s *server) start(ctx context.Context, dir string) (err error) {
 	if err != nil {
 		return err
 	}
-	if s.dir, err = s.temporary.make(dir, "strongroom-rehearsal-"); err != nil {
+	if s.dir, err = s.temporary.Make(dir, "strongroom-rehearsal-"); err != nil {
 		return err
 	}
 	defer func() {
@@ -82,7 +82,7 @@ func (s *server) start(ctx context.Context, dir string) (err error) {
 	if err := os.MkdirAll(s.scratch(), 0o700); err != nil {
 		return err
 	}
-	if s.sockets, err = s.temporary.make("", "strongroom-"); err != nil {
+	if s.sockets, err = s.temporary.Make("", "strongroom-"); err != nil {
 		return err
 	}
 	s.client, err = apiclient.New("", &http.Transport{DialContext: s.dial}) // Each launch sets the address.
@@ -240,7 +240,7 @@ func (s *server) stop() {
 		s.cancel()
 		<-s.ended
 	}
-	s.temporary.remove()
+	s.temporary.Remove()
 }
 
 const pace = 100 * time.Millisecond

@@ -5,10 +5,11 @@ import (
 	"path/filepath"
 )
 
-// temporaryFolders are folders that only this user can enter, and that do not outlive this process.
-type temporaryFolders struct{ removals []func() }
+// TemporaryFolders are folders that only this user can enter, and that do not outlive this process.
+type TemporaryFolders struct{ removals []func() }
 
-func (t *temporaryFolders) make(parent, pattern string) (string, error) {
+// Make creates one, as [os.MkdirTemp] does, and returns its absolute path.
+func (t *TemporaryFolders) Make(parent, pattern string) (string, error) {
 	folder, err := os.MkdirTemp(parent, pattern)
 	if err != nil {
 		return "", err
@@ -21,7 +22,8 @@ func (t *temporaryFolders) make(parent, pattern string) (string, error) {
 	return filepath.Abs(folder)
 }
 
-func (t *temporaryFolders) remove() {
+// Remove deletes them all.
+func (t *TemporaryFolders) Remove() {
 	for _, remove := range t.removals {
 		remove()
 	}

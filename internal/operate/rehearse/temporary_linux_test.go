@@ -15,7 +15,7 @@ import (
 func TestTemporaryFolderDoesNotOutliveAKilledProcess(t *testing.T) {
 	const parentVariable = "STRONGROOM_TEST_PARENT"
 	if parent := os.Getenv(parentVariable); parent != "" {
-		folder := must.Get(new(temporaryFolders).make(parent, ""))
+		folder := must.Get(new(TemporaryFolders).Make(parent, ""))
 		must.NoError(t, os.WriteFile(filepath.Join(folder, "vault.db"), nil, 0o600))
 		must.NoError(t, syscall.Kill(0, syscall.SIGKILL)) // Its whole group, as a terminal or a CI job does.
 	}
