@@ -81,7 +81,7 @@ func (d Directory) Record() (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	r, err := decodeRecord(content)
+	r, err := DecodeRecord(content)
 	if err != nil {
 		return Record{}, stored.IfDamaged(fmt.Errorf("read %s: %w", d.Path(RecordFile), err),
 			"restore the file from version control; if the cluster serves, you can also delete it")

@@ -8,9 +8,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/stored"
 )
 
-// decodeRecord also reads a file with git's conflict markers. The other files then contain the changes of both sides, so
+// DecodeRecord also reads a file with git's conflict markers. The other files then contain the changes of both sides, so
 // the later revision counts. What guards the cluster is kept from both.
-func decodeRecord(content []byte) (Record, error) {
+func DecodeRecord(content []byte) (Record, error) {
 	ours, theirs := conflictSides(content)
 	if bytes.Equal(ours, theirs) {
 		return recordFormat.Decode(ours)

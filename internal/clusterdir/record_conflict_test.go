@@ -32,5 +32,5 @@ func TestRecordWithAConflictIsReadAndRepaired(t *testing.T) {
 
 func FuzzDecodeRecord(f *testing.F) {
 	f.Add([]byte(conflict))
-	f.Fuzz(func(_ *testing.T, content []byte) { _, _ = decodeRecord(content) })
+	f.Fuzz(func(_ *testing.T, content []byte) { _, _ = DecodeRecord(content) })
 }

@@ -103,7 +103,8 @@ func (a *assessor) checkRecordedLineage() {
 	}
 	a.lacks(BackupGap, clusterdir.RecordFile+" names another lineage than the nodes")
 	a.ask(a.run.Dir.Path(clusterdir.RecordFile)+" names another lineage than the nodes, so a restore would choose other backups than theirs. "+
-		"Pull the directory. If that does not help, an admin must record the lineage, and commit.", a.run.Dir.Command("up"))
+		"Pull the directory. If somebody has committed the directory of a copy for tests, revert that commit. "+
+		"Otherwise an admin must record the lineage, and commit.", a.run.Dir.Command("up"))
 }
 
 // newestOfSuccessors returns [Assessment.Latest].

@@ -162,7 +162,7 @@ func (c *Clone) compare(ctx context.Context, t tree, b defaultBranch) error {
 		u.isBehind = unborn != nil || strings.Contains(commits, ">")
 		u.isAhead = strings.Contains(commits, "<") || !u.isBehind
 	}
-	c.Tasks = t.publish(files, u)
+	c.Tasks = t.publish(ctx, files, u)
 	if len(c.Tasks) == 0 {
 		return nil
 	}
@@ -173,7 +173,11 @@ func (c *Clone) compare(ctx context.Context, t tree, b defaultBranch) error {
 		c.Tasks[0].Text = fmt.Sprintf("The branch %s of %s has lost commits that it had, as after a force push. Find out why. %s", b.name, b.remote, c.Tasks[0].Text)
 	case (u.isAhead || len(files) > 0) && t.line(ctx, "branch", "--show-current") != b.name:
 		c.Lack = "the changes of this copy are not merged into the branch " + b.name
-		c.Tasks[0].Text += fmt.Sprintf(" A clone gets the branch %s, and this copy is on another, so merge them: in a pull request, or with these commands.", b.name)
+		merge := fmt.Sprintf("A clone gets the branch %s, and this copy is on another. Merge its changes in a pull request, or with the commands below.", b.name)
+		if len(files) > 0 {
+			merge += " " + c.Tasks[0].Text
+		}
+		c.Tasks[0].Text = merge
 	}
 	return nil
 }

@@ -53,15 +53,18 @@ func (t tree) tasks(ctx context.Context) ([]clusterdir.Task, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.publish(files, t.compareUpstream(ctx)), nil
+	return t.publish(ctx, files, t.compareUpstream(ctx)), nil
 }
 
 // publish returns at most one task.
-func (t tree) publish(files []change, remote upstream) []clusterdir.Task {
+func (t tree) publish(ctx context.Context, files []change, remote upstream) []clusterdir.Task {
 	var task clusterdir.Task
 	switch {
 	case len(files) > 0:
 		task.Text = fmt.Sprintf("A fresh clone would lack the changes to %s. Review and commit them.", abbreviate(namesOf(files)))
+		if t.hasUncommittedRestore(ctx) {
+			task.Text += " But if this restored cluster is only a copy for tests, COMMIT NOTHING, because it would take the original's place: see imagebuild help lineage"
+		}
 		task.Commands = t.commitCommands(files)
 	case remote.isBehind:
 		task.Text = "A fresh clone would have later changes than this copy. Pull them."
@@ -77,6 +80,13 @@ func (t tree) publish(files []change, remote upstream) []clusterdir.Task {
 		task.Commands = append(task.Commands, remote.push)
 	}
 	return []clusterdir.Task{task}
+}
+
+// hasUncommittedRestore reports whether the last commit describes another lineage of the same cluster.
+func (t tree) hasUncommittedRestore(ctx context.Context) bool {
+	present, _ := t.dir.Record() // Other checks report a damaged file.
+	committed, _ := clusterdir.DecodeRecord([]byte(t.line(ctx, "cat-file", "blob", "HEAD:./"+clusterdir.RecordFile)))
+	return committed.ClusterID != "" && committed.ClusterID == present.ClusterID && committed.Lineage != present.Lineage
 }
 
 // isKeptInGit is false for a directory that only happens to lie in the checkout of another project.

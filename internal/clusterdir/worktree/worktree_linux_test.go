@@ -84,3 +84,22 @@ func TestRestoreBringsAKeyBack(t *testing.T) {
 		}
 	}
 }
+
+func TestCommitOfARestoreIsNotAdvisedToACopyForTests(t *testing.T) {
+	dir := prepare(t, "rm up.state")
+	warnsAfter := func(change func(*clusterdir.Record)) bool {
+		must.NoError(t, dir.UpdateRecord(change))
+		tasks := Tasks(t.Context(), dir)
+		shell(t, tasks[0].Commands...)
+		return strings.Contains(tasks[0].Text, "copy for tests")
+	}
+	if warnsAfter(func(r *clusterdir.Record) { r.ClusterID = "first" }) {
+		t.Error("a new cluster may be a copy")
+	}
+	if !warnsAfter(func(r *clusterdir.Record) { r.Lineage = "20270106T062342Z-dee96edb" }) {
+		t.Error("a restored cluster cannot be a copy")
+	}
+	if warnsAfter(func(r *clusterdir.Record) { r.StoredImage.Version = "2" }) {
+		t.Error("the warning outlasts the commit")
+	}
+}

@@ -136,7 +136,7 @@ var evidenceCases = map[string]struct {
 		content := must.Get(os.ReadFile(s.dir.Path(name)))
 		content[len(content)-1] ^= 1
 		s.write(name, content)
-	}, "backup", "backup", "there is a backup of 3 hours ago", "Take Copy"},
+	}, "backup", "backup", "usable backup is that of 3 hours ago", "Take Copy"},
 	"other recipient": {func(s *served) { s.replaceBackup(snapshottest.Backup{Age: time.Hour, Recipient: publicKey("bob")}) },
 		"backup_key", "backup_key", "does not open", "Take Copy"},
 	"manifest of an earlier release": {func(s *served) {

@@ -58,7 +58,7 @@ func (r *Report) describeRecovery() string {
 	}
 	where := fmt.Sprintf("%s in %s", r.age(found.Taken), found.Place)
 	if !r.Recovery.Proven {
-		return fmt.Sprintf("NOT PROVEN: %s (there is a backup of %s)", r.Recovery.reasons(), where)
+		return fmt.Sprintf("NOT PROVEN: %s (the newest usable backup is that of %s)", r.Recovery.reasons(), where)
 	}
 	line := "yes, from the backup of " + where
 	if holders := r.Recovery.Holders; len(holders) > 0 {
