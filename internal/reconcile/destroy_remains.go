@@ -37,7 +37,7 @@ func (d *destroyer) remains(ctx context.Context) (r Remains, err error) {
 	}
 	for _, place := range d.undeleted {
 		r.add(true, "Backups in %s that could not be deleted, or that are not known to be this cluster's, such as those from before a restore. "+
-			"Delete them there, or give a new cluster another prefix.", place)
+			"If this was a copy for tests, they are the original's, so keep them. Otherwise delete them there, or give a new cluster another prefix.", place)
 	}
 	if d.Options.DeleteBackups {
 		r.add(false, "Any backups in other copies of %s, which git does not share.", d.Dir.Path(backups.CopiesDir))
