@@ -44,7 +44,8 @@ func (s *story) fork(name string) *story {
 	dir := filepath.Join(s.dir, name)
 	f := &story{site: s.another(dir), t: s.t, dir: dir, seed: s.seed, random: s.random, threshold: s.threshold, record: s.record}
 	must.NoError(s.t, os.MkdirAll(f.labState(), 0o700))
-	s.git(s.onDuty.computer, "clone", "--bare", s.origin(), f.origin())
+	s.git(s.onDuty.computer, "init", "--bare", f.origin())
+	s.git(s.onDuty.computer, "push", f.origin(), "main")
 	for _, p := range s.people {
 		twin := *p
 		twin.computer = f.newComputer(p.owner, p.key)

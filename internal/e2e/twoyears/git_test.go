@@ -1,7 +1,6 @@
 package twoyears
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -73,8 +72,14 @@ func (s *story) commit(c *computer) {
 
 // pull fails if a holder's commands have changed the clone.
 func (s *story) pull(c *computer) {
-	if s.branch != "" || !s.isAtOrigin(c) {
-		s.git(c, "pull", "--no-rebase", "--no-edit", "--strategy-option=theirs", "origin", cmp.Or(s.branch, "main"))
+	from := func(branch string) {
+		s.git(c, "pull", "--no-rebase", "--no-edit", "--strategy-option=theirs", "origin", branch)
+	}
+	if s.branch != "" {
+		from(s.branch)
+	}
+	if !s.isAtOrigin(c) {
+		from("main")
 	}
 }
 
