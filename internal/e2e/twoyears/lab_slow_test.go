@@ -129,12 +129,14 @@ type containerLab struct {
 	workshop workshop
 	machines hypervisor.Lab
 	clock    *clocktest.Clock
+
+	hasBucket bool
 }
 
 // newStory leaves the files of a story that fails.
 func (w workshop) newStory(t *testing.T, name string, seed uint64) *story {
 	dir := w.path(name)
-	l := containerLab{t, w, hypervisor.Lab(filepath.Join(dir, "lab.state")), clocktest.New(t)}
+	l := containerLab{t, w, hypervisor.Lab(filepath.Join(dir, "lab.state")), clocktest.New(t), hasBucket(seed)}
 	must.NoError(t, l.machines.Stop(t.Context())) // An earlier run may have been killed.
 	must.NoError(t, os.RemoveAll(dir))
 	t.Cleanup(func() {

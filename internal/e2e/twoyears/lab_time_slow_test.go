@@ -51,7 +51,9 @@ func (l containerLab) pass(days int) {
 		l.clock.Advance(jump)
 		left -= jump
 		l.startOnNodes("hostcheck-renew.service")
-		l.startOnNodes("hostcheck-snapshot.service")
+		if left == 0 || !l.hasBucket { // Each run would read the whole image in the bucket, through the lab's slow network.
+			l.startOnNodes("hostcheck-snapshot.service")
+		}
 	}
 }
 
