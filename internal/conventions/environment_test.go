@@ -75,8 +75,8 @@ var intended = map[influence]map[string]string{
 	inheritance: {
 		"internal/agent/logs/logrotate.go":            "logrotate gets the environment of the unit",
 		"internal/cluster/selfunseal/":                "systemd's programs get the environment of the unit",
-		"internal/clusterdir/stores/stores.go":        "it only looks up the credentials of an object store",
-		"internal/clusterdir/worktree/":               "git only reads the local repository, with the settings of its user",
+		"internal/clusterdir/stores/credentials.go":   "it only looks up the credentials of an object store",
+		"internal/clusterdir/worktree/":               "git reads the repository and asks its remote, with the settings and the login of its user",
 		"internal/operate/isolation/keeper_linux.go":  "its caller has chosen the keeper's environment",
 		"internal/operate/rehearse/rehearse.go":       "a seal needs a cloud's login, and the server's start removes Vault's variables",
 		"internal/platform/lab/emptyrack/isolate.go":  "the same command continues in a namespace",
