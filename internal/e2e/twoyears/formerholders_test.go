@@ -32,7 +32,5 @@ func (s *story) requireFormerHoldersToUnseal(template string) {
 	s.administer(up+" --restore "+old, maxReferrals)
 	s.settle()
 	s.requireSecrets()
-	if s.run(former[0].computer, "imagebuild status prod").status != failed {
-		s.t.Errorf("%s still reaches the nodes", former[0].owner)
-	}
+	s.expect(former[0].computer, "imagebuild unseal prod", failed, "is revoked")
 }
