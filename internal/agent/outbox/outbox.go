@@ -40,6 +40,7 @@ type Outbox struct {
 
 	unsealedBytes int64
 	unsealedSince time.Time
+	allSealedAt   time.Time // bounds the age of entries whose file has a date from before a jump of the clock
 	sealFailure   error
 	roomFailure   error
 	missedFailure error
@@ -161,6 +162,9 @@ func (o *Outbox) countUnsealed() error {
 		}
 		if o.unsealedBytes == 0 {
 			o.unsealedSince = time.Time{}
+			o.allSealedAt = o.Now()
+		} else if o.unsealedSince.Before(o.allSealedAt) {
+			o.unsealedSince = o.allSealedAt
 		}
 		return nil
 	})

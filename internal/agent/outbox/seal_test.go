@@ -163,6 +163,18 @@ func TestEntriesWaitForOthersOnlyUntilTheyAreDue(t *testing.T) {
 	}
 }
 
+func TestEntriesAreNoOlderThanTheLastLookAtWhichAllWereSealed(t *testing.T) {
+	m := newMachine(t, newBucket(t, "a"))
+	m.tick()
+	m.write()
+	longAgo := time.Now().AddDate(-1, 0, 0)
+	must.NoError(t, os.Chtimes(m.log, longAgo, longAgo))
+	m.tick()
+	if s := m.status(); s.OnlyHereSince.Before(s.At.Add(-sealDelay)) {
+		t.Errorf("%+v", s)
+	}
+}
+
 func TestChangedRecipientsApplyAtOnceAndAnotherClusterGetsNoEarlierEntry(t *testing.T) {
 	m := newMachine(t)
 	replaceKey := func() *age.X25519Identity {
