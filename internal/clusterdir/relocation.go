@@ -208,11 +208,19 @@ func (v View) find(p Placement, all []Placement) Relocation {
 		m.Node.Status = nil
 	}
 	isOccupied := atDestination.Answers() || nodeclient.MayBeAlive(atDestination.Err)
-	isPromised := m.Node.Answers() && slices.ContainsFunc(v.knownMembers(), func(other operator.Member) bool {
-		return other.NodeID != m.Node.Status.NodeID && isSameHost(other.Host, p.Address)
-	})
-	m.IsObstructed = (isOccupied || isPromised) && !m.HasArrived()
+	m.IsObstructed = (isOccupied || v.isAnotherMembers(m, all)) && !m.HasArrived()
 	return m
+}
+
+// isAnotherMembers reports whether the members may know another node by a machine's new address. For an unreachable machine,
+// the records have to say that, because its node's id is uncertain, and all members may be off.
+func (v View) isAnotherMembers(m Relocation, all []Placement) bool {
+	listed := slices.DeleteFunc(slices.Clone(v.knownMembers()), func(member operator.Member) bool { return !isSameHost(member.Host, m.Address) })
+	if m.Node.Answers() {
+		return slices.ContainsFunc(listed, func(member operator.Member) bool { return member.NodeID != m.Node.Status.NodeID })
+	}
+	hasHadIt := func(p Placement) bool { return slices.Contains(p.Earlier, m.Address) }
+	return !hasHadIt(m.Placement) && (len(listed) > 0 || slices.ContainsFunc(all, hasHadIt))
 }
 
 // knownMembers returns those of the leader's list, or else all that the nodes remember.

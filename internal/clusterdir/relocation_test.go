@@ -49,16 +49,18 @@ func relocated(wanted, found string, replaced ...string) string {
 
 func TestViewFindsEachMachineWhereverItAnswers(t *testing.T) {
 	for name, c := range map[string]struct{ wanted, found, want string }{
-		"nothing has changed":              {"1 2", "ab--", "2 nodes"},
-		"one is to move":                   {"3 2", "ab--", "2 nodes, a at 1"},
-		"both have moved":                  {"3 4", "--ab", "2 nodes, a at 3, b at 4"},
-		"one is unreachable":               {"3 4", "---b", "2 nodes, a nowhere, b at 4"},
-		"the addresses are mixed up":       {"2 1", "ab--", "2 nodes, a at 1 obstructed, b at 2 obstructed"},
-		"DHCP has exchanged them":          {"2 1", "ba--", "2 nodes, a at 2, b at 1"},
-		"the new ones are mixed up":        {"3 4", "--ba", "2 nodes, a nowhere obstructed, b nowhere obstructed"},
-		"a stranger is in the way":         {"3 2", "abx-", "3 nodes, a at 1 obstructed"},
-		"a silent member has that address": {"2 4", "a---", "2 nodes, a at 1 obstructed, b nowhere"},
-		"its MAC address and id are new":   {"3 2", "-bx-", "2 nodes, a at 3"},
+		"nothing has changed":               {"1 2", "ab--", "2 nodes"},
+		"one is to move":                    {"3 2", "ab--", "2 nodes, a at 1"},
+		"both have moved":                   {"3 4", "--ab", "2 nodes, a at 3, b at 4"},
+		"one is unreachable":                {"3 4", "---b", "2 nodes, a nowhere, b at 4"},
+		"the addresses are mixed up":        {"2 1", "ab--", "2 nodes, a at 1 obstructed, b at 2 obstructed"},
+		"DHCP has exchanged them":           {"2 1", "ba--", "2 nodes, a at 2, b at 1"},
+		"the new ones are mixed up":         {"3 4", "--ba", "2 nodes, a nowhere obstructed, b nowhere obstructed"},
+		"a stranger is in the way":          {"3 2", "abx-", "3 nodes, a at 1 obstructed"},
+		"a silent member has that address":  {"2 4", "a---", "2 nodes, a at 1 obstructed, b nowhere"},
+		"both are off, and are to exchange": {"2 1", "----", "2 nodes, a nowhere obstructed, b nowhere obstructed"},
+		"one is off, and is to follow":      {"3 1", "--a-", "2 nodes, a at 3, b nowhere obstructed"},
+		"its MAC address and id are new":    {"3 2", "-bx-", "2 nodes, a at 3"},
 	} {
 		if got := relocated(c.wanted, c.found); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
