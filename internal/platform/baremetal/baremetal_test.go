@@ -323,3 +323,17 @@ func TestRecordsFollowAnotherAddressAndName(t *testing.T) {
 		}
 	}
 }
+
+func TestMoveWithAnExchangeOfNamesChangesNoOtherRecord(t *testing.T) {
+	r, _ := installedRack(t)
+	edit := strings.NewReplacer("192.0.2.13", "192.0.2.23", "prod-3", "prod-2", "prod-2", "prod-3")
+	write(t, r.Dir, inventoryFile, []byte(edit.Replace(string(open(r.Dir).Content))))
+	s := open(r.Dir)
+	moved := must.Get(s.Locate(t.Context(), r)).Machines[2]
+	moved.NodeID = "new-id"
+	must.NoError(t, s.RecordAddresses(r, []clusterdir.Placement{moved}))
+	after := must.Get(s.Locate(t.Context(), r)).Machines
+	if after[1].NodeID != "" || after[2].NodeID != "new-id" || after[2].Earlier != nil {
+		t.Errorf("afterwards, the machines are %+v", after)
+	}
+}

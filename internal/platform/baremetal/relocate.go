@@ -57,7 +57,15 @@ func (s provider) RecordAddresses(r *clusterdir.Run, machines []clusterdir.Place
 		if err := s.rename(r.Dir, p.MAC, p.Name); err != nil {
 			return err
 		}
-		if err := errors.Join(rack.RecordNodeID(s.Written, p.Name, p.NodeID), s.rememberBlocks(r.Dir, p.Name)); err != nil {
+		installed, err := rack.Installed(s.Written)
+		if err != nil {
+			return err
+		}
+		known, isInstalled := installed[p.MAC] // Its record has kept the old name if another one has the new name.
+		if !isInstalled {
+			continue
+		}
+		if err := errors.Join(rack.RecordNodeID(s.Written, known.Name, p.NodeID), s.rememberBlocks(r.Dir, known.Name)); err != nil {
 			return err
 		}
 	}
