@@ -29,6 +29,10 @@ type Move struct {
 // moveTime exceeds a node's wait for the quorum, for its interfaces and for the verdict, and its return.
 const moveTime = 5 * time.Minute
 
+// oldAddressTime limits a look at the old address. If the node leaves it meanwhile, the connection stays silent for most of
+// the minute in which the node waits for its verdict.
+const oldAddressTime = 10 * time.Second
+
 func (m Move) step(ctx context.Context) (NodeStep, error) {
 	v := NodeStep{Member: surveyEach(ctx, []*nodeclient.Node{m.From}, messages.SurveyParameters{})[0]}
 	v.All = SurveyAll(ctx, m.Members, messages.SurveyParameters{})
@@ -114,11 +118,13 @@ func (t *moveTrial) follow(ctx context.Context) (isOver bool, _ error) {
 	}
 	from, done := t.From.Afresh()
 	defer done()
-	s, answers := t.status(ctx, from)
+	brief, cancel := context.WithTimeout(ctx, oldAddressTime)
+	defer cancel()
+	s, answers := t.status(brief, from)
 	if answers && !s.IsReloading() && s.ConfigDigest != t.digest && t.hasBegun {
 		return true, errors.New("the node has returned to its previous node.hcl and address")
 	}
-	t.hasBegun = t.hasBegun || answers && s.IsReloading() || !answers
+	t.hasBegun = t.hasBegun || answers && s.IsReloading()
 	return false, nil
 }
 
