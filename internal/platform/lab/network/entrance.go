@@ -40,7 +40,7 @@ var errMachineOff = errors.New("the machine is off or cut")
 
 // DialMachine is [Network.Dial], but does not wait for a machine that is off or cut.
 func (n *Network) DialMachine(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-	lease, known := n.find(func(l *Lease) bool { return l.Address == to.Addr() })
+	lease, known := n.leaseAt(to.Addr())
 	if !known || !n.ethernet.isConnected(lease.MAC) {
 		return nil, errMachineOff
 	}

@@ -56,6 +56,8 @@ type Lease struct {
 	Address netip.Addr
 	MAC     MAC
 	Port    int // in its SRV record; 0: none
+	// earlier are the addresses of the leases that it has replaced. A machine that runs may still have one of them.
+	earlier []netip.Addr
 
 	// Under the mutex of the network.
 	options map[uint8][]byte // further DHCP options
@@ -111,8 +113,22 @@ func (n *Network) Lease(name string, port int) (*Lease, error) {
 func (n *Network) Reserve(name string, address netip.Addr, mac MAC) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	lease := &Lease{Name: name, Address: address, MAC: mac, options: map[uint8][]byte{}}
+	for _, l := range n.leases {
+		if l.Name == name {
+			lease.earlier = append(slices.Clone(l.earlier), l.Address)
+		}
+	}
 	n.leases = slices.DeleteFunc(n.leases, func(l *Lease) bool { return l.Address == address || l.Name == name })
-	n.leases = append(n.leases, &Lease{Name: name, Address: address, MAC: mac, options: map[uint8][]byte{}})
+	n.leases = append(n.leases, lease)
+}
+
+// leaseAt returns the lease of the machine that may answer at an address.
+func (n *Network) leaseAt(address netip.Addr) (Lease, bool) {
+	if lease, found := n.find(func(l *Lease) bool { return l.Address == address }); found {
+		return lease, true
+	}
+	return n.find(func(l *Lease) bool { return slices.Contains(l.earlier, address) })
 }
 
 // SetOption adds a DHCP option to a lease.

@@ -63,11 +63,14 @@ func (n *Network) dialerFor(destination string) (_ Dialer, known bool) {
 	}
 	host, portText, _ := net.SplitHostPort(destination)
 	port, err := strconv.ParseUint(portText, 10, 16)
-	lease, known := n.find(func(l *Lease) bool { return l.Host() == host || l.Address.String() == host })
-	if err != nil || !known {
+	address, _ := netip.ParseAddr(host) // The zero value is in no network.
+	if lease, isName := n.find(func(l *Lease) bool { return l.Host() == host }); isName {
+		address = lease.Address
+	}
+	if _, isLeased := n.leaseAt(address); err != nil || !isLeased && !Machines.Contains(address) {
 		return nil, false
 	}
-	to := netip.AddrPortFrom(lease.Address, uint16(port))
+	to := netip.AddrPortFrom(address, uint16(port))
 	return func(ctx context.Context) (net.Conn, error) { return n.DialMachine(ctx, to) }, true
 }
 

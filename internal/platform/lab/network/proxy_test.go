@@ -2,6 +2,7 @@ package network
 
 import (
 	"net"
+	"net/netip"
 	"strings"
 	"testing"
 )
@@ -23,6 +24,7 @@ func TestProxyConnectsOnlyToMachines(t *testing.T) {
 		"CONNECT " + g.lease.Address.String() + ":8200": "200 OK\r\n\r\nhello",
 		"CONNECT node-1.lab:22":                         "502",
 		"CONNECT off.lab:8200":                          "502",
+		"CONNECT 10.0.2.99:8200":                        "502",
 		"CONNECT node-2.lab:8200":                       "403",
 		"CONNECT " + own:                                "403",
 		"GET http://node-1.lab:8200/":                   "403",
@@ -45,4 +47,20 @@ func TestProxyConnectsOnlyToMachines(t *testing.T) {
 			t.Errorf("%s: got %q, %v, want %q", request, got, err, want)
 		}
 	}
+}
+
+func TestMachineIsReachedAtItsOldAddressUntilItUsesANewReservation(t *testing.T) {
+	n := newNetwork(t)
+	g := newGuest(t, n, "node-1")
+	g.serveEcho(t, 8200)
+	n.Reserve("node-1", netip.MustParseAddr("10.0.2.99"), g.lease.MAC)
+	dial, known := n.dialerFor(g.lease.Address.String() + ":8200")
+	if !known {
+		t.Fatal("the proxy refuses the old address")
+	}
+	conn, err := dial(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn.Close()
 }
