@@ -3,9 +3,11 @@ package lab
 import (
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 )
@@ -43,12 +45,23 @@ func (Containers) Open(dir clusterdir.Directory) (clusterdir.Provider, error) {
 		return nil, err
 	}
 	for _, m := range s.Written.Machines {
-		if m.Config.Network != nil {
-			return nil, hints.With(fmt.Errorf("%s: %s: a container cannot have a network block", s.Written.Path, m.Name),
-				"remove the block, because the lab sets the network up; to try it, use the platform lab")
+		if !fitsContainer(m.Config.Network) {
+			return nil, hints.With(fmt.Errorf("%s: %s: a container has no bond, VLAN or time server, and knows its port only as eth0", s.Written.Path, m.Name),
+				`give ethernet "main" the block match { name = "eth0" }; to try the rest, use the platform lab`)
 		}
 	}
 	return containerProvider{s}, nil
+}
+
+// fitsContainer accepts no MAC address, because a network block means the permanent one, which a virtual port lacks.
+func fitsContainer(n *netconf.Network) bool {
+	if n == nil {
+		return true
+	}
+	isOther := func(i netconf.Interface) bool {
+		return i.Kind != netconf.KindEthernet || i.Match != netconf.Match{Name: "eth0"}
+	}
+	return len(n.NTPServers)+len(n.NTSServers) == 0 && !slices.ContainsFunc(n.Interfaces(), isOther)
 }
 
 type containerProvider struct{ provider }

@@ -119,12 +119,19 @@ func TestProfileOfTheOtherKindOfMachinesIsRefusedBeforeABake(t *testing.T) {
 	}
 }
 
-func TestContainerWithANetworkBlockIsRefused(t *testing.T) {
+func TestContainerIsRefusedANetworkThatItCannotHave(t *testing.T) {
 	dir := newDirectoryOf(t, Containers{})
 	content := must.Get(os.ReadFile(dir.Path(containersFile)))
-	write(t, dir, containersFile, bytes.Replace(content, []byte("firewall {"), []byte("network { hostname = \"a\" }\nfirewall {"), 1))
-	if _, err := (Containers{}).Open(dir); !strings.Contains(fmt.Sprint(err), "try-1: a container cannot have a network block") {
-		t.Errorf("got %v", err)
+	for block, fits := range map[string]bool{
+		"ethernet \"main\" {\nmatch { name = \"eth0\" }\n}": true,
+		`ethernet "main" {}`:         false,
+		`ntp_servers = ["10.0.2.2"]`: false,
+	} {
+		write(t, dir, containersFile, bytes.Replace(content, []byte("firewall {"), []byte("network {\n"+block+"\n}\nfirewall {"), 1))
+		_, err := Containers{}.Open(dir)
+		if fits && err != nil || !fits && !strings.Contains(fmt.Sprint(err), "try-1: a container has no bond") {
+			t.Errorf("%s: got %v", block, err)
+		}
 	}
 }
 
