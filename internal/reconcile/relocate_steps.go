@@ -231,6 +231,9 @@ func (u *up) sendConfig(ctx context.Context, n clusterdir.Node, move nodeops.Mov
 func (u *up) rejoinStep(planned clusterdir.Relocation, othersFollow bool) clusterdir.Step {
 	title := fmt.Sprintf("Let %s join at %s with a new node id. It keeps a copy of its data, and gets the data anew from the others.",
 		planned.Name, planned.Address)
+	if planned.IsKnown { // It has returned from a failed move, or an interrupted run has let it join.
+		title = fmt.Sprintf("Start the server of %s, which is a member at %s, unless it runs.", planned.Name, planned.Address)
+	}
 	step := clusterdir.Step{Title: title, Do: func(ctx context.Context) error {
 		v, m, err := u.lookFor(ctx, planned.Name)
 		if err != nil {

@@ -61,6 +61,7 @@ func TestRelocationStopsNoMoreThanItMust(t *testing.T) {
 		"a majority":              {servers: serving, stages: "- waits waits", want: "Take Have:a STOP:b STOP:c RESTART:abc Record Wait"},
 		"all have moved":          {servers: down, stages: "arrived arrived arrived", want: "STOP:a STOP:b STOP:c RESTART:abc Record Wait"},
 		"an interrupted run":      {servers: down, stages: "configured arrived waits", want: "STOP:b STOP:c RESTART:abc Record Wait"},
+		"a move was taken back":   {servers: "active standby sealed", stages: "- - known", want: "Start:c Record Wait"},
 		"only records are left":   {servers: serving, stages: "known known known", want: "Record"},
 		"one needs a seed":        {servers: "active standby silent", stages: "- - arrived", want: "Reseed:c Wait STOP:c Let:c Record Wait"},
 		"the seed comes first":    {servers: "active standby silent", stages: "waits waits arrived", want: "Take Reseed:c Wait STOP:c STOP:b STOP:a RESTART:abc Record Wait"},

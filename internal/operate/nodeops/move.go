@@ -137,6 +137,6 @@ func (t *moveTrial) explain(err error) error {
 	if err == nil || t.From == t.To || operator.ErrorOf(err).Code == operator.Refused {
 		return err
 	}
-	return hints.With(err, "this computer must reach "+t.To.Address+
-		": check the address, the length of its network, the gateway, operator.clients, and the switch or the hypervisor")
+	return hints.With(err, "this computer must reach the node at its new address: check the address, the length of its network, "+
+		"the gateway, operator.clients, and the switch or the hypervisor")
 }
