@@ -25,6 +25,8 @@ type driver struct {
 	known   records
 	states  map[string]platform.Power // by address
 	existed bool                      // the cluster
+	// formerHosts are where the members of the machines in [driver.followReplaced] are, by their new addresses.
+	formerHosts map[string][]string
 	// tornDown means that a teardown has deleted the records that are missing.
 	tornDown bool
 	// tasks are what the steps have left to a person so far.
@@ -93,6 +95,7 @@ func (p *driver) describe(m inventory.Machine) platform.Machine {
 	r := p.known[m.Address]
 	listed := platform.FromInventory(m, p.view)
 	listed.HasNodeID = r.hasNodeID
+	listed.Hosts = slices.Concat(listed.Hosts, p.formerHosts[m.Address])
 	listed.Power = p.states[m.Address]
 	listed.MayHaveData = p.mayExist(m)
 	isGone := r.hasStarted() && listed.Power == platform.Absent

@@ -156,7 +156,10 @@ func (s *Provider) relocationTicket(r *clusterdir.Run, p clusterdir.Placement) (
 	}
 	if known.RelocationTicket != "" {
 		ticket, err = r.Access.ReadSecret(ticketFile(known.Machine))
-		return known, ticket, hints.With(err, "get the file from the computer that wrote the seed")
+		if err != nil {
+			return known, nil, hints.With(err, "get the file from the computer that wrote the seed")
+		}
+		return known, ticket, nil
 	}
 	ticket, known.RelocationTicket, err = nodekey.NewTicket()
 	if err != nil {
@@ -225,12 +228,16 @@ func (f recordFile) update(change func(records)) error {
 
 // followReplaced lets an unreachable machine be replaced at its new address.
 func (p *driver) followReplaced() {
+	p.formerHosts = map[string][]string{}
 	for _, m := range p.wanted.Machines {
 		old, found := p.known.withMAC(m.MAC)
 		_, isTaken := p.known[m.Address]
 		_, isRelocating := p.view.RelocationOf(m.Name)
 		if found && !isTaken && !isRelocating && slices.Contains(p.run.Options.Replace, m.Name) && !p.isRestore() {
 			delete(p.known, old.Address)
+			if !slices.ContainsFunc(p.wanted.Machines, func(other inventory.Machine) bool { return other.Address == old.Address }) {
+				p.formerHosts[m.Address] = []string{old.Address}
+			}
 			old.Address = m.Address
 			old.RelocationTicket = ""
 			p.known[m.Address] = old
