@@ -269,7 +269,15 @@ func (u *up) reuniteStep() clusterdir.Step {
 		if hasCode(err, operator.Unknown) {
 			return hints.With(err, "a node of 0.5.0 cannot stop its server, so restart the active node, and leave it sealed")
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		for _, m := range v.Relocations { // As after a reload, the other key holders get time for their shares.
+			if err := u.awaitService(ctx, m.Node); err != nil {
+				return err
+			}
+		}
+		return nil
 	}}
 }
 

@@ -206,6 +206,9 @@ func (e *emergency) loseAddresses() {
 	const listDisks = "ls -d prod/lab.state/prod-*"
 	disks := e.types(listDisks)
 	e.types(loginProd + "vault kv put secret/last password=unsaved")
+	bob := e.begins("bob", "imagebuild unseal prod --wait") // He confirms the founder too, which he may never have unsealed.
+	bob.AwaitOutput(e.t, "staying until")
+	bob.Stop(os.Interrupt)
 	e.types("for name in prod-1 prod-2 prod-3; do imagebuild lab kill prod --yes $name; done")
 	e.pagesOutage()
 	e.followUntil("--wait")
@@ -215,7 +218,8 @@ func (e *emergency) loseAddresses() {
 	e.types("imagebuild status prod", "10.0.2.75", "10.0.2.76", "10.0.2.77")
 
 	e.changeAddresses("10.0.2.76", "10.0.2.86")
-	e.types(upProd, "Let prod-2 join at 10.0.2.86")
+	e.types(upProd+" || test $? = 3", "Let prod-2 join at 10.0.2.86")
+	e.complete() // The holders have not confirmed its new node id.
 	e.repeats(loginProd + "vault kv get secret/last | grep unsaved; vault operator raft list-peers | grep 10.0.2.86")
 	e.types(listDisks, strings.Fields(disks)...)
 }
