@@ -423,9 +423,10 @@ func (c *Catalogue) validateEntry(e entry, params map[string]string) []error {
 // variablesWhere returns the variables of the first profile that matches all conditions. It ignores conditions on parameters.
 func (c *Catalogue) variablesWhere(params map[string]string, conditions ...map[string][]string) (variables, error) {
 	for _, layout := range Layouts {
+		distributions := Distributions(layout)
 		for _, serverID := range Servers {
 			for _, platform := range Platforms {
-				for _, d := range Distributions(layout) {
+				for _, d := range distributions {
 					p := control.Profile{Server: serverID, Platform: platform, Layout: layout, Distribution: d, Parameters: params}
 					if !slices.ContainsFunc(conditions, func(when map[string][]string) bool {
 						fields := maps.Clone(when)

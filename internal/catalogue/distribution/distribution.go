@@ -112,15 +112,15 @@ func Find(layout, id string) (Distribution, error) {
 	if !slices.Contains(Layouts, layout) {
 		return Distribution{}, &UnknownError{"layout", fmt.Errorf("%q is not one of %s", layout, strings.Join(LayoutNames(), ", "))}
 	}
-	known := strings.Join(IDs(layout), ", ")
+	known := func() string { return strings.Join(IDs(layout), ", ") }
 	all := All()
 	i := slices.IndexFunc(all, func(d Distribution) bool { return d.ID == id })
 	switch {
 	case i < 0:
-		return Distribution{}, &UnknownError{"distribution", fmt.Errorf("%q is not one of %s", id, known)}
+		return Distribution{}, &UnknownError{"distribution", fmt.Errorf("%q is not one of %s", id, known())}
 	case !slices.Contains(all[i].Layouts, layout):
 		return Distribution{}, hints.With(fmt.Errorf("layout %q does not support distribution %q", LayoutName(layout), id),
-			fmt.Sprintf("use one of %s, or layout %q for a machine with %s", known, LayoutName(all[i].Layouts[0]), all[i].Name))
+			fmt.Sprintf("use one of %s, or layout %q for a machine with %s", known(), LayoutName(all[i].Layouts[0]), all[i].Name))
 	}
 	return all[i], nil
 }
