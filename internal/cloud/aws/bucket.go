@@ -55,8 +55,8 @@ func storeError(err error) error {
 			return fmt.Errorf("%w: %s", objectstore.ErrExists, response.ErrorCode())
 		case "InvalidObjectState":
 			denied = "set a storage_class whose objects can be read at once, such as STANDARD_IA or GLACIER_IR"
-		case "InvalidAccessKeyId":
-			denied = "the store does not know the access key: check it, and the sink's endpoint"
+		case "InvalidAccessKeyId", "XAdminUserNotFound": // versitygw sends the second with the status 404.
+			return hints.With(describe(err, "", ""), "the store does not know the access key: check it, and the sink's endpoint")
 		case "PermanentRedirect", "AuthorizationHeaderMalformed":
 			return hints.With(describe(err, "", ""), regionHint(err))
 		}

@@ -142,6 +142,7 @@ func TestS3Errors(t *testing.T) {
 	}{
 		"AccessDenied":       {http.StatusForbidden, "hint: grant the role or the access key the permissions that imagebuild help backup-permissions lists"},
 		"NoSuchBucket":       {http.StatusNotFound, "hint: create the bucket"},
+		"XAdminUserNotFound": {http.StatusNotFound, "does not know the access key"},
 		"PermanentRedirect":  {http.StatusMovedPermanently, "hint: the bucket is in another region"},
 		"InvalidObjectState": {http.StatusForbidden, "hint: set a storage_class"},
 	} {
