@@ -90,19 +90,19 @@ func TestCopyDeletesOnlyItsOwnBackups(t *testing.T) {
 	}
 }
 
-// inCloud is a platform whose bucket is not the user's.
-type inCloud struct{ clusterdir.Provider }
+// cloudPlatform is a platform whose bucket is not the user's.
+type cloudPlatform struct{ clusterdir.Provider }
 
-func (inCloud) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: "prod"} }
+func (cloudPlatform) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: "prod"} }
 
-func (inCloud) Credentials(context.Context, *clusterdir.Run) ([]string, error) { return nil, nil }
+func (cloudPlatform) Credentials(context.Context, *clusterdir.Run) ([]string, error) { return nil, nil }
 
 func TestCopyDeletesNoAncestorsThroughALink(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must.NoError(t, os.Mkdir("drill", 0o700))
 	original := snapshottest.Backup{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Write(t, "shared")
 	must.NoError(t, os.Symlink("../shared", "drill/backups"))
-	r := &clusterdir.Run{Dir: "drill", Provider: inCloud{}}
+	r := &clusterdir.Run{Dir: "drill", Provider: cloudPlatform{}}
 	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) {
 		record.ClusterID = "id"
 		record.SetFamily(record.Family().Serving(lineage.New(time.Now())))
