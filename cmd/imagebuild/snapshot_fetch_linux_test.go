@@ -21,8 +21,10 @@ import (
 )
 
 func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
+	sink := snapshot.File{Directory: t.TempDir()} // A node notes its readings there.
+	must.NoError(t, os.CopyFS(sink.Directory, os.DirFS(storedArchives)))
 	handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
-		return "test", []snapshot.Sink{snapshot.File{Directory: storedArchives}}, nil
+		return "test", []snapshot.Sink{sink}, nil
 	}}.Handlers()
 	handlers[operator.Status] = statusOfLevel(feature.Current)
 	site := operatortest.NewSite(t)
