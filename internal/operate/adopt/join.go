@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault/backends"
 )
@@ -136,4 +137,15 @@ func (p *planner) storage() {
 	s := p.old.first("storage")
 	// A node's own default is 1.
 	p.node.block("raft", "").set(key, cmp.Or(strings.TrimLeft(s.take(key), "0"), serverDefaults["storage."+key])).from(s.name(key))
+	p.reportShorterLog(s)
+}
+
+// reportShorterLog does not keep the server's default, with which a new member can take itself for removed.
+func (p *planner) reportShorterLog(storage *stanza) {
+	const key = "trailing_logs"
+	if p.Server != "vault" || storage.get(key) != "" {
+		return
+	}
+	p.find(Change, "storage.raft."+key, "A node keeps "+settings.VaultTrailingLogs+" entries of the Raft log, and the server by default 10000.",
+		`If the cluster makes thousands of writes while its database is copied, set a higher value in storage "raft" of the server block.`)
 }
