@@ -154,6 +154,7 @@ func TestReloadLeavesANewNetworkToTheNextBoot(t *testing.T) {
 func networked(t *testing.T, sent string) (*operated, configure.Terms, *[]string) {
 	o, units, _ := immutable(t, operatedConfig+networkBlock)
 	m := &operated{Options: o, t: t}
+	m.addOperatorGroup()
 	admin := m.newAdmin("etc/operators.crt")
 	put(t, m.Credentials, node.CredentialOperatorCA, read(t, m.Root, "etc/operators.crt"))
 	must.NoError(t, bootWithNetwork(t, o))

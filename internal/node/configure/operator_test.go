@@ -45,7 +45,7 @@ func newOperated(t *testing.T) *operated {
 	var fw *fakeFirewall
 	m.Options, fw, _ = machine(t, nodetest.Credentials(m.cluster, config+operatorBlock, "node.example"))
 	m.Firewall, m.Baked.OperatorPort, m.sets = replacing{fw, m.Replace}, 9811, map[string]int{}
-	put(t, m.Root, "etc/group", read(t, m.Root, "etc/group")+strings.Replace(read(t, m.Root, "etc/group"), "openbao", "hostcheck-operator", 1))
+	m.addOperatorGroup()
 	m.provide(node.CredentialOperatorCA, string(m.operators.PEM))
 	return m
 }
@@ -210,4 +210,9 @@ func TestRenewReadsTheOperatorsCAAndEndorsesAgain(t *testing.T) {
 	if strings.Contains(identity, string(key)) {
 		t.Error("the service can read the key of the node's certificate")
 	}
+}
+
+func (m *operated) addOperatorGroup() {
+	groups := read(m.t, m.Root, "etc/group")
+	put(m.t, m.Root, "etc/group", groups+strings.Replace(groups, "openbao", "hostcheck-operator", 1))
 }

@@ -100,8 +100,9 @@ func TestReadKeys(t *testing.T) {
 		"a key for a certificate": {
 			config: Config{SecureBoot: &SecureBootConfig{Key: key, Certificate: key}}, says: []string{"secure_boot.certificate: ", "no certificate"},
 		},
-		"expired": {
-			config: Config{SecureBoot: &SecureBootConfig{Key: key, Certificate: certificate}}, at: secureboottest.Epoch.AddDate(30, 0, 0), says: []string{"the certificate expired on"},
+		"expired, which firmware ignores": {
+			config: Config{SecureBoot: &SecureBootConfig{Key: key, Certificate: certificate, Firmware: map[string]string{"rack": foreign}}},
+			at:     secureboottest.Epoch.AddDate(30, 0, 0),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
