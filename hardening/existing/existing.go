@@ -8,7 +8,7 @@ import (
 	_ "embed"
 	"sync"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // Layout is the layout in the profile of such a host.

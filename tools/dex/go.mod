@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/dex
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/dexidp/dex/cmd/dex
 

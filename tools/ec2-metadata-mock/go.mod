@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/ec2-metadata-mock
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/aws/amazon-ec2-metadata-mock/cmd/ec2-metadata-mock
 

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/govmomi
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/vmware/govmomi/govc

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/openbao-kmip
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/openbao/go-kms-wrapping/v2 v2.8.0

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/otelcol
 
-go 1.26
+go 1.27.0
 
 require (
 	go.opentelemetry.io/collector/component v1.46.0

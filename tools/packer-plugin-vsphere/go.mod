@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/packer-plugin-vsphere
 
-go 1.26.0
+go 1.27.0
 
 // As in the plugin's own go.mod; a replacement is not inherited.
 replace github.com/zclconf/go-cty => github.com/nywilken/go-cty v1.13.3

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/packer
 
-go 1.26.3
+go 1.27.0
 
 tool github.com/hashicorp/packer
 

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/vault-plugin-example
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/hashicorp/vault/sdk v0.20.0

@@ -1,6 +1,6 @@
 module github.com/strongroom/strongroom/tools/vault
 
-go 1.26
+go 1.27.0
 
 tool github.com/hashicorp/vault
 

@@ -3,11 +3,10 @@ package audittrail
 import (
 	"bufio"
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // FullSize is the size of the lines at which a piece ends. The line that reaches it is the last one, however long it is.

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/image"

@@ -1,13 +1,12 @@
 package auditsearch
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 )

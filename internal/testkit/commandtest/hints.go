@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/sourcetest"

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/netip"
 
-	"gvisor.dev/gvisor/pkg/tcpip"
 	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
 	"gvisor.dev/gvisor/pkg/tcpip/transport/tcp"
 	"gvisor.dev/gvisor/pkg/waiter"
@@ -18,12 +17,12 @@ const maxHandshakes = 64
 // connection. Call it before any machine is attached.
 func (n *Network) ExposeWhen(isExposed func(port uint16) bool) {
 	forwarder := tcp.NewForwarder(n.stack.Stack, 0, maxHandshakes, func(request *tcp.ForwarderRequest) {
-		to := request.ID()
-		if to.LocalAddress != tcpip.AddrFrom4(Host.As4()) || !isExposed(to.LocalPort) {
+		to := request.ID().Local
+		if to.Addr() != Host || !isExposed(to.Port()) {
 			request.Complete(true)
 			return
 		}
-		n.forwardToLoopback(request, to.LocalPort)
+		n.forwardToLoopback(request, to.Port())
 	})
 	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, forwarder.HandlePacket)
 }

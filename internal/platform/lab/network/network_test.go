@@ -69,9 +69,8 @@ func newGuest(t *testing.T, n *Network, name string) *guest {
 	if err := s.addAddress(lease.Address); err != nil {
 		t.Fatal(err)
 	}
-	subnet, _ := tcpip.NewSubnet(tcpip.AddrFrom4(Subnet.Addr().As4()), tcpip.MaskFromBytes([]byte{255, 255, 255, 0}))
-	s.SetRouteTable([]tcpip.Route{{Destination: subnet, NIC: nic}, // and everything else through the gateway
-		{Destination: zero(t), Gateway: tcpip.AddrFrom4(Gateway.As4()), NIC: nic}})
+	s.SetRouteTable([]tcpip.Route{{Destination: Subnet, NIC: nic}, // and everything else through the gateway
+		{Destination: netip.MustParsePrefix("0.0.0.0/0"), Gateway: Gateway, NIC: nic}})
 	ctx, cancel := context.WithCancel(context.Background())
 	wire := newSwitch(lease.MAC, s.inject)
 	// The other end of the cable is a switch of one port.
@@ -86,15 +85,6 @@ func newGuest(t *testing.T, n *Network, name string) *guest {
 		s.close()
 	})
 	return g
-}
-
-func zero(t *testing.T) tcpip.Subnet {
-	t.Helper()
-	all, err := tcpip.NewSubnet(tcpip.AddrFrom4([4]byte{}), tcpip.MaskFromBytes(make([]byte, 4)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
 }
 
 func socketPair(t *testing.T) (a, b net.Conn) {

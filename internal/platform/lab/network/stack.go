@@ -50,11 +50,7 @@ func newHostStack() (*hostStack, error) {
 	if err := s.SetTransportProtocolOption(tcp.ProtocolNumber, &sack); err != nil {
 		return nil, fmt.Errorf("enable TCP SACK: %s", err.String())
 	}
-	subnet, err := tcpip.NewSubnet(tcpip.AddrFrom4(Subnet.Masked().Addr().As4()), tcpip.MaskFromBytes([]byte{255, 255, 255, 0}))
-	if err != nil {
-		return nil, err
-	}
-	s.SetRouteTable([]tcpip.Route{{Destination: subnet, NIC: nic}})
+	s.SetRouteTable([]tcpip.Route{{Destination: Subnet, NIC: nic}})
 	for _, a := range []netip.Addr{Gateway, Host} {
 		if err := s.addAddress(a); err != nil {
 			return nil, err
@@ -79,7 +75,7 @@ func (s *hostStack) addAddress(a netip.Addr) error {
 	}
 	err := s.AddProtocolAddress(nic, tcpip.ProtocolAddress{
 		Protocol:          ipv4.ProtocolNumber,
-		AddressWithPrefix: tcpip.AddressWithPrefix{Address: tcpip.AddrFrom4(a.As4()), PrefixLen: bits},
+		AddressWithPrefix: netip.PrefixFrom(a, bits),
 	}, stack.AddressProperties{})
 	if err != nil {
 		return fmt.Errorf("add address %s: %s", a, err.String())
@@ -117,7 +113,7 @@ func (s *hostStack) close() {
 }
 
 func fullAddress(a netip.AddrPort) tcpip.FullAddress {
-	return tcpip.FullAddress{NIC: nic, Addr: tcpip.AddrFrom4(a.Addr().As4()), Port: a.Port()}
+	return tcpip.FullAddress{NIC: nic, Addr: a.Addr().Unmap(), Port: a.Port()}
 }
 
 var errNotIPv4 = errors.New("not an IPv4 address")
