@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/bargauge"
-	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/common"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
@@ -47,7 +46,7 @@ const (
 	neutral = "blue"
 )
 
-var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr("${datasource}")}
+var source = common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 
 // here keeps the nodes of the selected clusters, and those without a cluster: a node whose node.hcl could not be read has to show up
 // whatever is selected.
@@ -81,7 +80,7 @@ func named(expression, legend string) string {
 
 func build() (dashboard.Dashboard, error) {
 	text := func(s string) dashboard.StringOrArrayOfString {
-		return dashboard.StringOrArrayOfString{String: cog.ToPtr(s)}
+		return dashboard.StringOrArrayOfString{String: new(s)}
 	}
 	d := dashboard.NewDashboardBuilder("Strongroom").
 		Uid("strongroom").
@@ -93,10 +92,10 @@ func build() (dashboard.Dashboard, error) {
 		Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Prometheus").Type("prometheus")).
 		WithVariable(dashboard.NewTextBoxVariableBuilder("job").Label("Prometheus job of the agents").
-			DefaultValue(dashboard.StringOrMap{String: cog.ToPtr("strongroom")}).
+			DefaultValue(dashboard.StringOrMap{String: new("strongroom")}).
 			Current(dashboard.VariableOption{Text: text("strongroom"), Value: text("strongroom")})).
 		WithVariable(dashboard.NewQueryVariableBuilder("cluster").Label("Cluster").Datasource(source).
-			Query(dashboard.StringOrMap{String: cog.ToPtr(`label_values(hostcheck_node_info{job="$job"}, cluster)`)}).
+			Query(dashboard.StringOrMap{String: new(`label_values(hostcheck_node_info{job="$job"}, cluster)`)}).
 			Refresh(dashboard.VariableRefreshOnDashboardLoad).Multi(true).IncludeAll(true).AllValue(".*").
 			Current(dashboard.VariableOption{Text: text("All"), Value: text("$__all")}))
 
@@ -181,7 +180,7 @@ func build() (dashboard.Dashboard, error) {
 	for i := range built.Panels {
 		number++
 		if p := built.Panels[i].Panel; p != nil {
-			p.Id = cog.ToPtr(number)
+			p.Id = new(number)
 		} else {
 			built.Panels[i].RowPanel.Id = number
 		}
@@ -200,7 +199,7 @@ func instant(expression string) *prometheus.DataqueryBuilder {
 // threshold sets the colour below a value, and from that value on.
 func threshold(below, from string, value float64) *dashboard.ThresholdsConfigBuilder {
 	return dashboard.NewThresholdsConfigBuilder().Mode(dashboard.ThresholdsModeAbsolute).
-		Steps([]dashboard.Threshold{{Color: below}, {Value: cog.ToPtr(value), Color: from}})
+		Steps([]dashboard.Threshold{{Color: below}, {Value: new(value), Color: from}})
 }
 
 func number(title, description, expression, none, some string) *stat.PanelBuilder {
@@ -245,7 +244,7 @@ func states(title, description string, width uint32, q *prometheus.DataqueryBuil
 	return statetimeline.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(width).Height(10).
 		ShowValue(common.VisibilityModeNever).Thresholds(threshold(bad, good, 1)).
 		Mappings([]dashboard.ValueMapping{{ValueMap: &dashboard.ValueMap{Type: dashboard.MappingTypeValueToText, Options: map[string]dashboard.ValueMappingResult{
-			"0": {Text: cog.ToPtr("does not pass")}, "1": {Text: cog.ToPtr("pass")},
+			"0": {Text: new("does not pass")}, "1": {Text: new("pass")},
 		}}}}).WithTarget(q)
 }
 
