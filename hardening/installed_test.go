@@ -49,7 +49,7 @@ echo "$GRUB_CMDLINE_LINUX $GRUB_CMDLINE_LINUX_DEFAULT timeout=$GRUB_TIMEOUT"`
 			t.Fatalf("%s: %v\n%s", shell, err, out)
 		}
 		got := map[string]bool{}
-		for _, w := range strings.Fields(string(out)) {
+		for w := range strings.FieldsSeq(string(out)) {
 			got[w] = true
 		}
 		for w := range stated {
@@ -59,7 +59,7 @@ echo "$GRUB_CMDLINE_LINUX $GRUB_CMDLINE_LINUX_DEFAULT timeout=$GRUB_TIMEOUT"`
 			delete(got, w)
 		}
 		want := "net.ifnames=0 slab_nomergex quiet root_delay=3 timeout=0"
-		for _, w := range strings.Fields(want) {
+		for w := range strings.FieldsSeq(want) {
 			if !got[w] {
 				t.Errorf("%s: %s is lost: %s", shell, w, out)
 			}

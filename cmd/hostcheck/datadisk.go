@@ -79,7 +79,7 @@ func arrangeCommand() *cobra.Command {
 // selectorIn finds the selector in the kernel's command line. It must be there once: of two, one may have been added to a signed command line.
 func selectorIn(line string) (datadisk.Selector, error) {
 	var given []string
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		if name, value, _ := strings.Cut(word, "="); name == datadisk.Argument {
 			given = append(given, value)
 		}

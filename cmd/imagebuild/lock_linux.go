@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -193,10 +194,5 @@ func (f *lockFlags) spec(c *cobra.Command, old lock.File, missing bool) (image.S
 
 // removes reports whether a flag takes a program out of the lock.
 func (f *lockFlags) removes(path string) bool {
-	for _, p := range f.programs {
-		if p == path+"=" {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(f.programs, path+"=")
 }

@@ -65,13 +65,11 @@ func run(args []string, stdout, stderr io.Writer) int {
 		if errors.As(err, new(*commandline.Mistake)) {
 			return exitUsage
 		}
-		var usage *usageError
-		if errors.As(err, &usage) {
+		if usage, ok := errors.AsType[*usageError](err); ok {
 			fmt.Fprintf(stderr, "  hint: %s --help\n", usage.command)
 			return exitUsage
 		}
-		var verdict *verdictError
-		if errors.As(err, &verdict) {
+		if verdict, ok := errors.AsType[*verdictError](err); ok {
 			return verdict.code
 		}
 		return exitFailure

@@ -67,9 +67,9 @@ controls:
 	}
 
 	for says, args := range map[string][]string{
-		"site.yaml: no such file":                                                            {"--controls", "/nowhere/site.yaml"},
-		`broken.yaml:2: unknown key "control"`:                                               {"--controls", broken},
-		`"acme" already exists at ` + site + ":1":                                            {"--controls", site, "--controls", site},
+		"site.yaml: no such file":                 {"--controls", "/nowhere/site.yaml"},
+		`broken.yaml:2: unknown key "control"`:    {"--controls", broken},
+		`"acme" already exists at ` + site + ":1": {"--controls", site, "--controls", site},
 		"waivers.yaml:2: waiver for \"acme-banner-shown\": this profile has no such control": {"--waivers", waivers},
 		"lapsed.yaml:2": {"--controls", site, "--waivers", lapsed},
 	} {

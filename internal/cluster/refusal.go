@@ -60,8 +60,7 @@ func failed(hint, reason string, args ...any) *Refusal {
 }
 
 func asRefusal(err error) *Refusal {
-	var r *Refusal
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*Refusal](err); ok {
 		return r
 	}
 	return failed("", "%w", err)

@@ -309,7 +309,7 @@ func parseURIs(text string, from []archive) ([]lock.Package, error) {
 // describe adds the digests from the archive's indexes, whose signature apt has verified.
 func describe(wanted []lock.Package, stanzas []byte) ([]lock.Package, error) {
 	digests := map[string]string{} // by name and path
-	for _, stanza := range bytes.Split(stanzas, []byte("\n\n")) {
+	for stanza := range bytes.SplitSeq(stanzas, []byte("\n\n")) {
 		fields := map[string]string{}
 		for line := range strings.Lines(string(stanza)) {
 			if name, value, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, " ") {

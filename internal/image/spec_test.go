@@ -86,8 +86,7 @@ func TestValidateNamesTheField(t *testing.T) {
 func TestValidateReportsAllAtOnce(t *testing.T) {
 	var fields []string
 	for _, err := range Validate(Spec{}) {
-		var f *FieldError
-		if errors.As(err, &f) {
+		if f, ok := errors.AsType[*FieldError](err); ok {
 			fields = append(fields, f.Field)
 		}
 	}

@@ -98,8 +98,7 @@ func (a *apt) existing(ctx context.Context, wanted []archive) (found []archive, 
 			found = append(found, w)
 		}
 	}
-	var tool *toolError
-	if errors.As(err, &tool) {
+	if tool, ok := errors.AsType[*toolError](err); ok {
 		return found, serverFault(tool.Output, wanted[0].root), nil
 	}
 	return found, "", err

@@ -100,7 +100,7 @@ func TestServerBlockRefusesWithLineReasonAndRemedy(t *testing.T) {
 		inConsul(`address = "https://consul.example" token = "hunter2"`):                                       {"is not a reference", "rotate it"},
 		inConsul(`address = "consul.example:8500" token = "credential:strongroom.tls.key"`):                    {"plaintext", "https"},
 		inListener(`custom_response_headers { default = { A = ["hvs.CAESIhunter2ABCDEFGHIJKLMNOPQRSTUV"] } }`): {"contains a secret", "rotate it"},
-		inConsul(`tls_skip_verify = true`):                                                                     {"is unsafe", "tls_ca_file"},
+		inConsul(`tls_skip_verify = true`): {"is unsafe", "tls_ca_file"},
 
 		`listener "public" { type = "tcp" tls_disable = true }`:        {"plaintext", "no parameter allows it"},
 		`listener "tcp" { type = "unix" }`:                             {"bypasses the firewall", "remove it"},

@@ -35,8 +35,7 @@ func TestDocumentedSnippets(t *testing.T) {
 			}
 			checked++
 			_, err := Parse(page.Name, []byte(b.Text), Image{})
-			var errs ConfigErrors
-			if errors.As(err, &errs) {
+			if errs, ok := errors.AsType[ConfigErrors](err); ok {
 				for _, m := range errs {
 					if strings.HasPrefix(m.Problem, "unknown ") {
 						t.Errorf("%s:%d: %s", page.Name, b.Line-1+m.Line, m.Problem)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -198,9 +199,7 @@ func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	for name, values := range r.Header {
-		request.Header[name] = values
-	}
+	maps.Copy(request.Header, r.Header)
 	request.Header.Set("X-Vault-Request", "true")
 	if token := bytes.TrimSpace(r.Token); len(token) > 0 {
 		request.Header.Set("X-Vault-Token", string(token))
@@ -210,8 +209,7 @@ func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	}
 	response, err := c.http.Do(request)
 	if err != nil {
-		var at *url.Error // repeats the whole URL
-		if errors.As(err, &at) {
+		if at, ok := errors.AsType[*url.Error](err); ok {
 			err = at.Err
 		}
 		return nil, fmt.Errorf("%s: %w", r.endpoint(), err)

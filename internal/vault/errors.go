@@ -54,8 +54,7 @@ func explainDenied(text string) string {
 
 // StatusCode is the HTTP status of a [ResponseError]; 0: err is none.
 func StatusCode(err error) int {
-	var e *ResponseError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*ResponseError](err); ok {
 		return e.StatusCode
 	}
 	return 0

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"syscall"
 )
 
@@ -82,8 +83,7 @@ func (g *Group) replace() error {
 			return &fs.PathError{Op: "replace", Path: m.path, Err: syscall.EISDIR}
 		}
 	}
-	for i := len(g.members) - 1; i >= 0; i-- {
-		m := g.members[i]
+	for _, m := range slices.Backward(g.members) {
 		if err := os.Rename(m.path, m.old()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -107,8 +107,8 @@ func (g *Group) replace() error {
 // restore undoes a part of replace.
 func (g *Group) restore() error {
 	var errs []error
-	for i := len(g.members) - 1; i >= 0; i-- {
-		if m := g.members[i]; m.state == replaced {
+	for _, m := range slices.Backward(g.members) {
+		if m.state == replaced {
 			errs = append(errs, os.Remove(m.path))
 		}
 	}

@@ -266,7 +266,7 @@ func (p *Parameter) checkPort(value string) error {
 
 func (p *Parameter) checkNetworks(value string) error {
 	seen := map[netip.Prefix]string{}
-	for _, text := range strings.Fields(value) {
+	for text := range strings.FieldsSeq(value) {
 		prefix, err := netip.ParsePrefix(text)
 		if err != nil {
 			addr, addrErr := netip.ParseAddr(text)
@@ -302,7 +302,7 @@ var unitText = lazy.Regexp(`^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.\\-]*)?\.(service|
 
 func (p *Parameter) checkUnits(value string) error {
 	seen := map[string]bool{}
-	for _, name := range strings.Fields(value) {
+	for name := range strings.FieldsSeq(value) {
 		if !unitText().MatchString(name) || len(name) > 255 {
 			return fmt.Errorf("%q is not a unit name with a suffix (such as node-exporter.service or log-ship@eu.timer, separated by spaces)", name)
 		}

@@ -37,7 +37,7 @@ func setBy(text string) map[string]bool {
 			if end := strings.IndexAny(value, "\n;)"); end >= 0 {
 				value = value[:end]
 			}
-			for _, name := range strings.Fields(text[at[2*group]:at[2*group+1]]) {
+			for name := range strings.FieldsSeq(text[at[2*group]:at[2*group+1]]) {
 				if _, decided := own[name]; !decided {
 					own[name] = !strings.Contains(value, "${"+name+"}")
 				}

@@ -31,8 +31,7 @@ func (e *lineError) Unwrap() error { return e.err }
 
 // inFile adds the name of the file to an error.
 func inFile(file string, err error) error {
-	var le *lineError
-	if errors.As(err, &le) {
+	if le, ok := errors.AsType[*lineError](err); ok {
 		return fmt.Errorf("%s: %w", place(file, le.line), le.err)
 	}
 	return fmt.Errorf("%s: %w", file, err)
@@ -179,8 +178,7 @@ func decodeStrict(node *yaml.Node, target any) error {
 	}
 	if err := node.Decode(target); err != nil {
 		line, message := node.Line, strings.TrimPrefix(err.Error(), "yaml: ")
-		var te *yaml.TypeError
-		if errors.As(err, &te) {
+		if te, ok := errors.AsType[*yaml.TypeError](err); ok {
 			message = te.Errors[0]
 		}
 		var found int
@@ -235,9 +233,9 @@ func conform(node *yaml.Node, t reflect.Type, key string) error {
 		}
 	case reflect.Struct:
 		fields := map[string]reflect.Type{}
-		for i := range t.NumField() {
-			name, _, _ := strings.Cut(t.Field(i).Tag.Get("yaml"), ",")
-			fields[name] = t.Field(i).Type
+		for field := range t.Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+			fields[name] = field.Type
 		}
 		for i := 0; i+1 < len(node.Content); i += 2 {
 			key := node.Content[i]

@@ -2,6 +2,7 @@ package host_test
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 	"testing"
@@ -13,7 +14,7 @@ import (
 // withNamespaces is a server with team/, team/dev/, and two that nobody can use.
 func withNamespaces() *vault {
 	v := unsealed()
-	for path, answer := range map[string]string{
+	maps.Copy(v.answers, map[string]string{
 		"sys/namespaces":          `{"data":{"keys":["team/","locked/","sealed/"]}}`,
 		"team/sys/namespaces":     `{"data":{"keys":["dev/"]}}`,
 		"team/dev/sys/namespaces": `404 {"errors":[]}`,
@@ -26,9 +27,7 @@ func withNamespaces() *vault {
 		"team/auth/token/accessors":              `{"data":{"keys":["four.x"]}}`,
 		"team/auth/token/lookup-accessor four.x": `{"data":{"policies":["root"],"display_name":"x_root"}}`,
 		"team/dev/auth/token/accessors":          `404 {"errors":[]}`,
-	} {
-		v.answers[path] = answer
-	}
+	})
 	return v
 }
 

@@ -208,7 +208,7 @@ func (r *statusReader) number(field string, base int) uint64 {
 
 func (r *statusReader) numbers(field string) []uint64 {
 	var out []uint64
-	for _, s := range strings.Fields(r.text(field)) {
+	for s := range strings.FieldsSeq(r.text(field)) {
 		n, err := strconv.ParseUint(s, 10, 64)
 		if err != nil {
 			r.fail(field, err)

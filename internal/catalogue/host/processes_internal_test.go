@@ -61,12 +61,12 @@ func TestProcesses(t *testing.T) {
 
 func TestArgumentSecrets(t *testing.T) {
 	for line, want := range map[string]string{
-		"":                                         "",
-		"/usr/bin/vault server -config=/x":         "",
-		"vault operator unseal":                    "",
-		"vault operator unseal -reset":             "",
-		"/usr/bin/bao operator unseal 0123":        "argument 3: an unseal key",
-		"vault login":                              "",
+		"":                                  "",
+		"/usr/bin/vault server -config=/x":  "",
+		"vault operator unseal":             "",
+		"vault operator unseal -reset":      "",
+		"/usr/bin/bao operator unseal 0123": "argument 3: an unseal key",
+		"vault login":                       "",
 		"vault login -method=userpass username=a":  "",
 		"vault login -method=ldap password=x":      "argument 3: a password",
 		"vault login -method userpass username=a":  "",
@@ -80,7 +80,7 @@ func TestArgumentSecrets(t *testing.T) {
 		"x files.abcdefghijklmnopqrstuvwxyz012345": "",
 	} {
 		var arguments [][]byte
-		for _, a := range strings.Fields(line) {
+		for a := range strings.FieldsSeq(line) {
 			arguments = append(arguments, []byte(a))
 		}
 		if got := strings.Join(argumentSecrets(arguments), "; "); got != want {

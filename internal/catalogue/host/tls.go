@@ -305,8 +305,7 @@ const remoteError = "remote error: "
 
 // plainReason leaves out the client's port, so that equal refusals have equal texts.
 func plainReason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		if op.Op == "remote error" {
 			return remoteError + op.Err.Error()
 		}

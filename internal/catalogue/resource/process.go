@@ -266,7 +266,7 @@ func capabilityMask(text string) (uint64, error) {
 		return 0, nil
 	}
 	var mask uint64
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		n := slices.Index(capabilityNames, strings.TrimPrefix(strings.ToLower(word), "cap_"))
 		if n < 0 {
 			return 0, fmt.Errorf("%q is not a capability", word)

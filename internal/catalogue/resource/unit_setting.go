@@ -58,7 +58,7 @@ func isSize(setting string) bool {
 // addressRanges writes addresses and systemd's names for some (systemd.resource-control(5), IPAddressAllow=) as ranges.
 func addressRanges(list string) string {
 	var out []string
-	for _, word := range strings.Fields(list) {
+	for word := range strings.FieldsSeq(list) {
 		switch word {
 		case "any":
 			word = "0.0.0.0/0 ::/0"

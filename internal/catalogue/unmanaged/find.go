@@ -257,7 +257,7 @@ var runtimes = map[string]string{"docker": "docker", "libpod": "podman", "crio":
 
 // owner reads from a control group which unit and which container runtime started the process.
 func owner(group string) (unit, container string) {
-	for _, part := range strings.Split(group, "/") {
+	for part := range strings.SplitSeq(group, "/") {
 		m := containerGroup().FindStringSubmatch(part)
 		if m != nil && container == "" && part != "machine.slice" && !strings.HasSuffix(part, ".service") { // docker.service is the runtime itself
 			container = runtimes[m[1]]

@@ -46,8 +46,7 @@ func (s *Bucket) Name() string { return s.SinkName }
 // storeError describes an error of the SDK.
 func storeError(err error) error {
 	denied := "grant the role or the access key the permissions that imagebuild help backup-permissions lists"
-	var response smithy.APIError
-	if errors.As(err, &response) {
+	if response, ok := errors.AsType[smithy.APIError](err); ok {
 		switch response.ErrorCode() {
 		case "NoSuchKey":
 			return objectstore.ErrNotFound

@@ -14,15 +14,13 @@ import (
 func describe(err error, denied, missing string) error {
 	var response *smithyhttp.ResponseError
 	if !errors.As(err, &response) || response.HTTPStatusCode() < 300 { // 0: no response
-		var operation *smithy.OperationError
-		if errors.As(err, &operation) {
+		if operation, ok := errors.AsType[*smithy.OperationError](err); ok {
 			err = operation.Err
 		}
 		return apierror.Unanswered(err)
 	}
 	r := apierror.Response{Status: response.HTTPStatusCode()}
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		// The rest of EC2's message is the request, encrypted.
 		r.Message, _, _ = strings.Cut(api.ErrorMessage(), " Encoded authorization failure message")
 		r.Code, r.Denied = api.ErrorCode(), strings.HasPrefix(api.ErrorCode(), "AccessDenied")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -94,9 +95,7 @@ func (g *group) cloud(t *testing.T, options map[string]string) lifecycle.Cloud {
 	n.Serve(autoscalingHost, g.api())
 	n.Serve("ec2.eu-central-1.amazonaws.com", g.region.API())
 	all := map[string]string{"group": "vault", "hook": "strongroom", "launch_hook": "strongroom-launch"}
-	for name, value := range options {
-		all[name] = value
-	}
+	maps.Copy(all, options)
 	return retirement().Open(n.Instance(Name), all)
 }
 

@@ -120,8 +120,7 @@ func (a *secret) Write(ctx context.Context, content []byte, over cloud.Content) 
 		_, err := a.client.CreateSecret(ctx, &secretsmanager.CreateSecretInput{
 			Name: &a.name, SecretString: &text, ClientRequestToken: &token, Description: sdk.String("Strongroom: encrypted to one person"),
 		})
-		var exists *types.ResourceExistsException
-		if !errors.As(err, &exists) {
+		if _, ok := errors.AsType[*types.ResourceExistsException](err); !ok {
 			return a.writeError(err)
 		}
 		// A secret without a value, as Terraform creates them, gets one. After a lost response the value is there

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/security/keyvault/azsecrets"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -154,7 +153,7 @@ func (a *secret) deletedHint() string {
 
 // Write adds a version. Key Vault has no conditional writes, but keeps the older versions.
 func (a *secret) Write(ctx context.Context, content []byte, _ cloud.Content) error {
-	_, err := a.client.SetSecret(ctx, a.name, azsecrets.SetSecretParameters{Value: to.Ptr(string(content)), ContentType: to.Ptr("application/json")}, nil)
+	_, err := a.client.SetSecret(ctx, a.name, azsecrets.SetSecretParameters{Value: new(string(content)), ContentType: new("application/json")}, nil)
 	if statusOf(err) == http.StatusConflict {
 		return hints.With(writeError(err), a.deletedHint())
 	}

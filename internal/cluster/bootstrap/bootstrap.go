@@ -122,8 +122,7 @@ func Run(ctx context.Context, o Options) error {
 	r := &run{Options: o, config: o.Identity.Bootstrap}
 	defer r.wipe()
 	err := r.all(ctx)
-	var nothing nothingToDo
-	if errors.As(err, &nothing) {
+	if nothing, ok := errors.AsType[nothingToDo](err); ok {
 		r.Print(string(nothing))
 		return nil
 	}
@@ -166,8 +165,7 @@ func (r *run) all(ctx context.Context) error {
 			continue
 		}
 		if err := s.do(r, ctx); err != nil {
-			var nothing nothingToDo
-			if errors.As(err, &nothing) {
+			if _, ok := errors.AsType[nothingToDo](err); ok {
 				return err
 			}
 			return fmt.Errorf("%s: %w", s.name, err)

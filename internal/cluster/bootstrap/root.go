@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -132,12 +133,7 @@ type tokenInfo struct {
 }
 
 func (a tokenInfo) root() bool {
-	for _, p := range a.Data.Policies {
-		if p == "root" {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(a.Data.Policies, "root")
 }
 
 func (r *run) lookup(ctx context.Context, token []byte) (tokenInfo, error) {

@@ -145,7 +145,7 @@ func (k *kickstart) options(name string, known command, words []string) (map[str
 			values[key] = ""
 		}
 	}
-	for _, n := range strings.Fields(known.need) {
+	for n := range strings.FieldsSeq(known.need) {
 		if _, ok := values[n]; !ok {
 			k.bad("%s requires --%s", name, n)
 		}
@@ -197,7 +197,7 @@ func (k *kickstart) command(name string, words []string) {
 		k.kernelArguments(arguments)
 	}
 	if name == "services" {
-		for _, unit := range strings.Split(values["enabled="], ",") {
+		for unit := range strings.SplitSeq(values["enabled="], ",") {
 			if loginUnit(strings.TrimSpace(unit)) {
 				k.bad("services: %s %s", strings.TrimSpace(unit), allowsLogin)
 			}

@@ -62,7 +62,7 @@ func (b *bench) makeCore(t *testing.T) {
 	must.NoError(t, yaml.Unmarshal(must.Get(os.ReadFile("testdata/rhel-programs.yaml")), &tools))
 	standIn := string(must.Get(os.ReadFile("testdata/rhel-standin.sh")))
 
-	for _, dir := range strings.Fields("dev etc/default etc/dnf etc/pki/rpm-gpg etc/yum.repos.d proc sys run root tmp usr/bin usr/sbin usr/lib usr/lib64 var/log var/tmp") {
+	for dir := range strings.FieldsSeq("dev etc/default etc/dnf etc/pki/rpm-gpg etc/yum.repos.d proc sys run root tmp usr/bin usr/sbin usr/lib usr/lib64 var/log var/tmp") {
 		must.NoError(t, os.MkdirAll(filepath.Join(b.tree, dir), 0o755))
 	}
 	must.NoError(t, os.Chmod(filepath.Join(b.tree, "root"), 0o550))

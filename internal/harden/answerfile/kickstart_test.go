@@ -24,7 +24,7 @@ func TestKickstartOptionsExist(t *testing.T) {
 		if !ok {
 			t.Errorf("no release has the command %s", name)
 		}
-		for _, o := range strings.Fields(c.options) {
+		for o := range strings.FieldsSeq(c.options) {
 			if o = strings.TrimSuffix(o, "="); !slices.Contains(options, o) {
 				t.Errorf("%s --%s is supported, but not accepted by both releases", name, o)
 			}

@@ -43,7 +43,7 @@ func (in *inspector) kernel(name string, file *io.SectionReader) {
 	in.signature(k)
 	in.measurements(k)
 	in.policies(k)
-	for _, argument := range strings.Fields(k.CommandLine) {
+	for argument := range strings.FieldsSeq(k.CommandLine) {
 		if hash, ok := strings.CutPrefix(argument, "roothash="); ok {
 			in.expected = append(in.expected, Expected{"the kernel command line of " + name, strings.ToLower(hash)})
 		}

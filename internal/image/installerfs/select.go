@@ -208,7 +208,7 @@ func (s *Selection) addDrivers() error {
 		if !slices.ContainsFunc(drivers, func(prefix string) bool { return strings.HasPrefix(line, prefix) }) {
 			continue
 		}
-		for _, module := range strings.Fields(strings.Replace(line, ":", " ", 1)) {
+		for module := range strings.FieldsSeq(strings.Replace(line, ":", " ", 1)) {
 			name := path.Join("/", dir, module)
 			err := s.add(name)
 			if errors.Is(err, fs.ErrNotExist) {

@@ -101,7 +101,7 @@ func TestGoPackageIsRuledOutOnlyInAProgramThatCertainlyLacksIt(t *testing.T) {
 			b.Programs[i].Modules = []sbom.Module{{Path: c.module, Version: "v1.0.0"}}
 		}
 		var imports []feed.Import
-		for _, path := range strings.Fields(c.packages) {
+		for path := range strings.FieldsSeq(c.packages) {
 			imports = append(imports, feed.Import{Path: path, Architectures: strings.Fields(c.architectures)})
 		}
 		record := scantest.Advisory{ID: "CVE-2099-0001", Ecosystem: feed.Go, Package: c.module}.Record()

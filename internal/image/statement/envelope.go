@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
@@ -107,10 +108,8 @@ func (e *Envelope) Verify(ctx context.Context, keys ...crypto.PublicKey) (string
 		}
 	}
 	for _, id := range e.Keys {
-		for _, fingerprint := range trusted {
-			if id == fingerprint {
-				return "", fmt.Errorf("invalid signature: the statement was changed after it was signed with key %s", id)
-			}
+		if slices.Contains(trusted, id) {
+			return "", fmt.Errorf("invalid signature: the statement was changed after it was signed with key %s", id)
 		}
 	}
 	return "", fmt.Errorf("unknown key: signed with %s, but trusted is %s", strings.Join(e.Keys, ", "), strings.Join(trusted, ", "))

@@ -12,6 +12,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,9 +78,7 @@ func output(t testing.TB, version string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range bills {
-		files[name] = text
-	}
+	maps.Copy(files, bills)
 	files[measure.FileName], err = measure.Statement{Image: "trial", Version: version, RootHash: rootHash,
 		Kernels: []measure.Kernel{{Name: "disk", PCR11: []measure.PhaseValue{{Phase: ""}}}}}.Marshal()
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -59,9 +60,7 @@ func acmeAuthority(t *testing.T, hosts ...string) authority {
 func (a authority) configure(t *testing.T, other map[string]any) {
 	t.Helper()
 	config := map[string]any{"enabled": true, "default_directory_policy": "role:nodes", "allow_role_ext_key_usage": true, "eab_policy": "not-required"}
-	for key, value := range other {
-		config[key] = value
-	}
+	maps.Copy(config, other)
 	a.Call(t, http.MethodPost, "pki/config/acme", config, nil)
 }
 

@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -86,9 +87,7 @@ func startAuthority(t *testing.T) authority {
 func (a authority) role(t *testing.T, name string, other map[string]any) {
 	t.Helper()
 	role := map[string]any{"allowed_domains": "vault.example", "allow_bare_domains": true, "key_type": "ec"}
-	for key, value := range other {
-		role[key] = value
-	}
+	maps.Copy(role, other)
 	a.Call(t, http.MethodPost, "pki/roles/"+name, role, nil)
 }
 

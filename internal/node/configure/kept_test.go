@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"crypto/tls"
 	"encoding/json"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -30,9 +31,7 @@ var widened = strings.Replace(operatedConfig, "192.0.2.9", "192.0.2.8/30", 1)
 // plant writes a kept file for the source. Without further fields, it is as the release 14af6f49 wrote it.
 func (m *operated) plant(source, content string, sent bool, more map[string]any) {
 	fields := map[string]any{"content": []byte(content), "instead_of": node.Digest([]byte(source)), "sent": sent}
-	for name, value := range more {
-		fields[name] = value
-	}
+	maps.Copy(fields, more)
 	encoded, err := json.Marshal(fields)
 	must.NoError(m.t, err)
 	put(m.t, m.Root, node.KeptConfigPath, string(encoded))

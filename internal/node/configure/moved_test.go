@@ -36,7 +36,7 @@ func movedDeployments(t *testing.T) []deployment {
 		if strings.Contains(d.blocks, "# server: openbao") {
 			d.server = "openbao"
 		}
-		for _, word := range strings.Fields(regexp.MustCompile(`# bake: (.*)`).FindStringSubmatch(d.blocks)[1]) {
+		for word := range strings.FieldsSeq(regexp.MustCompile(`# bake: (.*)`).FindStringSubmatch(d.blocks)[1]) {
 			if name, value, ok := strings.Cut(word, "="); ok {
 				d.parameters[name] = value
 			} else {

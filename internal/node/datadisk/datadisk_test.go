@@ -164,7 +164,7 @@ func TestCheck(t *testing.T) {
 }
 
 func mentions(text, any string) bool {
-	for _, one := range strings.Split(any, "|") {
+	for one := range strings.SplitSeq(any, "|") {
 		if strings.Contains(text, one) {
 			return true
 		}

@@ -122,7 +122,7 @@ func (o Order) Arguments() string {
 // errors, because one of them may not be part of the signed command line.
 func FromCommandLine(line string) (o Order, rootHash string, err error) {
 	given := map[string][]string{}
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		name, value, _ := strings.Cut(word, "=")
 		given[name] = append(given[name], value)
 	}

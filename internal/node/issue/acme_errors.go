@@ -69,8 +69,7 @@ func (a authority) explainValidation(ctx context.Context, authorization string, 
 	}
 	var reasons []string
 	for _, err := range invalid.Errors {
-		var problem *acme.Error
-		if errors.As(err, &problem) {
+		if problem, ok := errors.AsType[*acme.Error](err); ok {
 			reasons = append(reasons, describe(problem))
 		}
 	}

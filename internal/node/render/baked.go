@@ -96,7 +96,7 @@ func networks(parameters map[string]string, name string) ([]netip.Prefix, error)
 		return nil, missing(name)
 	}
 	var out []netip.Prefix
-	for _, entry := range strings.Fields(text) {
+	for entry := range strings.FieldsSeq(text) {
 		p, err := netip.ParsePrefix(entry)
 		if err != nil {
 			a, addrErr := netip.ParseAddr(entry)

@@ -70,7 +70,7 @@ func (s *Sources) kernelURL() (rawURL string, given bool, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", false, fmt.Errorf("cannot read the kernel command line: %w", err)
 	}
-	for _, word := range strings.Fields(string(line)) {
+	for word := range strings.FieldsSeq(string(line)) {
 		word = strings.Trim(word, `"`)
 		if name, value, _ := strings.Cut(word, "="); name == kernelArgument {
 			rawURL = strings.Trim(value, `"`)

@@ -82,9 +82,7 @@ func completePlan(t *testing.T, text string, given ...string) *Plan {
 	}
 	open, err := planOf(t, text, answers)
 	must.NoError(t, err)
-	for name, value := range examples(open) {
-		answers[name] = value
-	}
+	maps.Copy(answers, examples(open))
 	plan, err := planOf(t, text, answers)
 	must.NoError(t, err)
 	return plan

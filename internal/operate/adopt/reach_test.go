@@ -40,7 +40,7 @@ func TestMemberThatNoNodeCouldReachIsABlocker(t *testing.T) {
 		{"10.0.0.8:443", cluster, `address = "127.0.0.1:8200" cluster_address = ":8201"`, ""}, // behind a proxy
 		{"10.0.0.8:443", cluster, `address = "127.0.0.1:8200"`, "listener.tcp.cluster_address"},
 	}
-	for _, host := range strings.Fields("127.0.0.1 127.0.1.1 LocalHost [::1] [::ffff:127.0.0.1] 0.0.0.0 [::] 169.254.3.4 [fe80::1%25eth0]") {
+	for host := range strings.FieldsSeq("127.0.0.1 127.0.1.1 LocalHost [::1] [::ffff:127.0.0.1] 0.0.0.0 [::] 169.254.3.4 [fe80::1%25eth0]") {
 		examples = append(examples, example{api, host + ":8201", listener, "cluster_addr"}, example{host + ":8200", cluster, listener, "api_addr"})
 	}
 	for _, c := range examples {

@@ -36,7 +36,7 @@ func TestPathsMatchAsPeopleTypeThem(t *testing.T) {
 	} {
 		e := parsed(t, `"request":{`+request+`}`)
 		for want, paths := range map[bool]string{true: c.matches, false: c.others} {
-			for _, typed := range strings.Fields(paths) {
+			for typed := range strings.FieldsSeq(paths) {
 				if newMatcher(Query{Paths: []string{typed}}).matches(e) != want {
 					t.Errorf("%s matches %s: want %t", typed, request, want)
 				}
@@ -79,7 +79,7 @@ func TestPeopleAreNamedAndFound(t *testing.T) {
 			t.Errorf("%s: shown as %q and %q", members, name, login)
 		}
 		for want, names := range map[bool]string{true: c.matches, false: c.others} {
-			for _, name := range strings.Fields(names) {
+			for name := range strings.FieldsSeq(names) {
 				if e.isBy(name) != want {
 					t.Errorf("%s is by %s: want %t", members, name, want)
 				}

@@ -264,9 +264,9 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 func TestClusterWithoutItsFirstMachineIsNotTakenForAnAdoptedOne(t *testing.T) {
 	dir := newDirectory(t, settings())
 	content := string(open(dir).Content)
-	first := strings.Index(content, `machine "prod-1"`)
+	before, _, _ := strings.Cut(content, `machine "prod-1"`)
 	second := strings.Index(content, `machine "prod-2"`)
-	write(t, dir, inventoryFile, []byte(content[:first]+content[second:]))
+	write(t, dir, inventoryFile, []byte(before+content[second:]))
 	if open(dir).Cluster().Adopted {
 		t.Error("the cluster counts as adopted")
 	}

@@ -84,8 +84,7 @@ func parseNodeConfig(name string, content []byte, image Image) error {
 			break
 		}
 	}
-	var errs node.ConfigErrors
-	if errors.As(first, &errs) {
+	if errs, ok := errors.AsType[node.ConfigErrors](first); ok {
 		return fmt.Errorf("the nodes would reject this configuration:\n%w", errs)
 	}
 	return first

@@ -59,7 +59,7 @@ func TestDebugPausesAtEachStep(t *testing.T) {
 		t.Fatalf("exit status %d", code)
 	}
 	rest := out
-	for _, step := range strings.Fields("stepOpen stepBaseTree stepOverlay stepConnect StepProvision stepFinalize stepVerify stepRootFilesystem stepVerity stepInitrd stepUnifiedKernel stepDisk stepConvert stepLeakGate stepManifest stepPublish") {
+	for step := range strings.FieldsSeq("stepOpen stepBaseTree stepOverlay stepConnect StepProvision stepFinalize stepVerify stepRootFilesystem stepVerity stepInitrd stepUnifiedKernel stepDisk stepConvert stepLeakGate stepManifest stepPublish") {
 		_, after, ok := strings.Cut(rest, "step '"+step)
 		if !ok {
 			t.Errorf("no pause after %s, or not in its place", step)

@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -330,9 +331,7 @@ func TestLaunchTemplateRefusals(t *testing.T) {
 	var p launchtemplate.PostProcessor
 	run := func(change func(map[string]any), source packersdk.Artifact) error {
 		changed := map[string]any{}
-		for k, v := range config {
-			changed[k] = v
-		}
+		maps.Copy(changed, config)
 		change(changed)
 		if err := p.Configure(changed); err != nil {
 			t.Fatal(err)

@@ -88,8 +88,7 @@ func (p *Provisioner) Provision(ctx context.Context, ui packersdk.Ui, comm packe
 		ui.Say("Report: " + file)
 		return packer.PrintReport(ui, "the machine", report, stated.Digest)
 	})
-	var failure *harden.Failure
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*harden.Failure](err); ok {
 		ui.Error("State of the machine: " + failure.State)
 	}
 	if ctx.Err() != nil {

@@ -60,8 +60,7 @@ func (m overSSH) Run(ctx context.Context, command string, out io.Writer) (int, e
 	if _, failed := io.WriteString(out, text+"\n"); failed != nil {
 		return 0, failed
 	}
-	var exit *ssh.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*ssh.ExitError](err); ok {
 		return exit.ExitStatus(), nil
 	}
 	return 0, err

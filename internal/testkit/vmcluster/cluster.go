@@ -232,13 +232,11 @@ func (c *Cluster) Up(ctx context.Context) error {
 	var group sync.WaitGroup
 	failures := make([]error, len(c.members))
 	for i, m := range c.members {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+		group.Go(func() {
 			if err := c.Start(ctx, m.name); err != nil {
 				failures[i] = fmt.Errorf("%s: %w", m.name, err)
 			}
-		}()
+		})
 	}
 	// The first node is initialised as soon as it has passed, while others may still boot.
 	initialised := make(chan error, 1)

@@ -83,11 +83,9 @@ func (c *Cluster) initialise(ctx context.Context, m *Member) error {
 	c.keys = keys
 	c.mu.Unlock()
 	c.options.Log.Info("initialised", "node", m.name, "seal", c.options.Seal)
-	c.unsealing.Add(1)
-	go func() {
-		defer c.unsealing.Done()
+	c.unsealing.Go(func() {
 		c.unsealNodes()
-	}()
+	})
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	client.SetToken(response.RootToken)

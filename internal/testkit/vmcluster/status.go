@@ -29,9 +29,7 @@ func (c *Cluster) Status(ctx context.Context) lab.Status {
 	}
 	var group sync.WaitGroup
 	for i, m := range c.members {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+		group.Go(func() {
 			s.Nodes[i] = m.status(ctx)
 			switch peer, ok := m.PeerOf(peers); {
 			case s.Initialised && !known:
@@ -45,7 +43,7 @@ func (c *Cluster) Status(ctx context.Context) lab.Status {
 			default:
 				s.Nodes[i].Role = "non-voter"
 			}
-		}()
+		})
 	}
 	group.Wait()
 	return s

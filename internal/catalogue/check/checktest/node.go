@@ -559,7 +559,7 @@ func loadedUnits(p server.Product) []host.UnitStatus {
 func conformProcess(h *hosttest.Host, r *resource.Process, process, first *host.Process) {
 	if r.Capabilities != "" {
 		var mask uint64
-		for _, name := range strings.Fields(r.Capabilities) {
+		for name := range strings.FieldsSeq(r.Capabilities) {
 			mask |= map[string]uint64{"CAP_NET_BIND_SERVICE": 1 << 10, "CAP_IPC_LOCK": 1 << 14}[name]
 		}
 		process.CapInheritable, process.CapPermitted, process.CapEffective, process.CapBounding, process.CapAmbient = mask, mask, mask, mask, mask

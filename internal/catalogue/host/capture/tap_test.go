@@ -22,12 +22,12 @@ func TestEveryQuestionIsTappedAndRecorded(t *testing.T) {
 		return nil, lie
 	})
 	methods := reflect.TypeFor[host.Host]()
-	for i := range methods.NumMethod() {
-		m := methods.Method(i)
+	for m := range methods.Methods() {
+		m := m
 		var in []reflect.Value
-		for j := range m.Type.NumIn() {
-			v := reflect.Zero(m.Type.In(j))
-			if m.Type.In(j) == reflect.TypeFor[context.Context]() {
+		for in0 := range m.Type.Ins() {
+			v := reflect.Zero(in0)
+			if in0 == reflect.TypeFor[context.Context]() {
 				v = reflect.ValueOf(t.Context())
 			}
 			in = append(in, v)

@@ -146,8 +146,8 @@ func namedType(size int, names map[uint64]string) dataType {
 
 // formatIfname quotes a name. A name without a final NUL is a prefix: "eth*".
 func formatIfname(b []byte) string {
-	if i := bytes.IndexByte(b, 0); i >= 0 {
-		return quoted(string(b[:i]))
+	if before, _, ok := bytes.Cut(b, []byte{0}); ok {
+		return quoted(string(before))
 	}
 	return quoted(string(b) + "*")
 }
@@ -191,7 +191,7 @@ func flagsType(size int, names []string) dataType {
 		if s == "0x0" {
 			return make([]byte, size), true
 		}
-		for _, name := range strings.Split(s, ",") {
+		for name := range strings.SplitSeq(s, ",") {
 			bit := slices.Index(names, name)
 			if bit < 0 || name == "" {
 				return nil, false

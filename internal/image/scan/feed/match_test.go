@@ -17,7 +17,7 @@ var (
 // ranges returns the ranges for events such as "introduced=0 fixed=1.2".
 func ranges(events string) string {
 	var list []string
-	for _, e := range strings.Fields(events) {
+	for e := range strings.FieldsSeq(events) {
 		kind, version, _ := strings.Cut(e, "=")
 		list = append(list, fmt.Sprintf("{%q:%q}", kind, version))
 	}

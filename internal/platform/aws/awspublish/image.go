@@ -32,7 +32,7 @@ func registrationOf(digest string, c Config) string {
 func (p *publication) register(ctx context.Context) (types.Image, error) {
 	pages := ec2.NewDescribeImagesPaginator(describer{images: p.clients.EC2.DescribeImages}, &ec2.DescribeImagesInput{
 		Owners:  []string{"self"}, // other accounts may publish AMIs with any tag
-		Filters: []types.Filter{{Name: ptr("tag:" + tagRegistration), Values: []string{p.registration}}, {Name: ptr("state"), Values: []string{"available"}}},
+		Filters: []types.Filter{{Name: new("tag:" + tagRegistration), Values: []string{p.registration}}, {Name: new("state"), Values: []string{"available"}}},
 	})
 	for pages.HasMorePages() { // a page may be empty
 		found, err := pages.NextPage(ctx)
@@ -84,18 +84,18 @@ func (p *publication) imageName() string {
 // registerInput is the input of RegisterImage.
 func (p *publication) registerInput(snapshot string) *ec2.RegisterImageInput {
 	input := &ec2.RegisterImageInput{
-		Name:               ptr(p.imageName()),
-		Description:        ptr(p.image.Name + " " + p.image.Version),
+		Name:               new(p.imageName()),
+		Description:        new(p.image.Name + " " + p.image.Version),
 		Architecture:       types.ArchitectureValuesX8664,
-		VirtualizationType: ptr("hvm"),
-		RootDeviceName:     ptr(rootDevice),
+		VirtualizationType: new("hvm"),
+		RootDeviceName:     new(rootDevice),
 		BootMode:           types.BootModeValuesUefi,
 		TpmSupport:         types.TpmSupportValuesV20,
 		ImdsSupport:        types.ImdsSupportValuesV20,
-		EnaSupport:         ptr(true),
+		EnaSupport:         new(true),
 		BlockDeviceMappings: []types.BlockDeviceMapping{{
-			DeviceName: ptr(rootDevice),
-			Ebs:        &types.EbsBlockDevice{SnapshotId: &snapshot, VolumeType: types.VolumeTypeGp3, DeleteOnTermination: ptr(true)},
+			DeviceName: new(rootDevice),
+			Ebs:        &types.EbsBlockDevice{SnapshotId: &snapshot, VolumeType: types.VolumeTypeGp3, DeleteOnTermination: new(true)},
 		}},
 		TagSpecifications: []types.TagSpecification{{ResourceType: types.ResourceTypeImage, Tags: p.resourceTags()}},
 	}

@@ -29,8 +29,8 @@ func (p *publication) parameter(ctx context.Context, id string) error {
 	}
 	p.log.Info("Writing the parameter " + name + "...")
 	_, err := p.clients.SSM.PutParameter(ctx, &ssm.PutParameterInput{
-		Name: &name, Value: &id, Type: types.ParameterTypeString, DataType: ptr("aws:ec2:image"), Overwrite: ptr(true),
-		Description: ptr("AMI of " + p.request.Name),
+		Name: &name, Value: &id, Type: types.ParameterTypeString, DataType: new("aws:ec2:image"), Overwrite: new(true),
+		Description: new("AMI of " + p.request.Name),
 	})
 	if err != nil {
 		return fmt.Errorf("cannot write the parameter %s: %w", name, err)

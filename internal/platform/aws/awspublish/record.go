@@ -64,7 +64,7 @@ func (r *recorder) respond(service, action string, input any) (any, error) {
 	r.calls.Add(publish.Call{Service: service, Action: action, Input: input})
 	switch in := input.(type) {
 	case *ebs.StartSnapshotInput:
-		return &ebs.StartSnapshotOutput{SnapshotId: ptr("${StartSnapshot.SnapshotId}"), BlockSize: ptr(int32(blockSize))}, nil
+		return &ebs.StartSnapshotOutput{SnapshotId: new("${StartSnapshot.SnapshotId}"), BlockSize: new(int32(blockSize))}, nil
 	case *ebs.CompleteSnapshotInput:
 		return &ebs.CompleteSnapshotOutput{Status: ebstypes.StatusCompleted}, nil
 	case *ec2.DescribeSnapshotsInput:
@@ -74,12 +74,12 @@ func (r *recorder) respond(service, action string, input any) (any, error) {
 		}
 		return out, nil
 	case *ec2.RegisterImageInput:
-		return &ec2.RegisterImageOutput{ImageId: ptr("${RegisterImage.ImageId}")}, nil
+		return &ec2.RegisterImageOutput{ImageId: new("${RegisterImage.ImageId}")}, nil
 	case *ec2.DescribeImagesInput:
 		out := &ec2.DescribeImagesOutput{}
 		for _, id := range in.ImageIds {
 			out.Images = append(out.Images, types.Image{
-				ImageId: &id, State: types.ImageStateAvailable, RootDeviceName: ptr("${DescribeImages.RootDeviceName}"),
+				ImageId: &id, State: types.ImageStateAvailable, RootDeviceName: new("${DescribeImages.RootDeviceName}"),
 				BootMode: types.BootModeValuesUefi, TpmSupport: types.TpmSupportValuesV20,
 			})
 		}
@@ -88,7 +88,7 @@ func (r *recorder) respond(service, action string, input any) (any, error) {
 		return nil, &smithy.GenericAPIError{Code: noTemplate}
 	case *ec2.CreateLaunchTemplateInput:
 		return &ec2.CreateLaunchTemplateOutput{LaunchTemplate: &types.LaunchTemplate{
-			LaunchTemplateId: ptr("${CreateLaunchTemplate.LaunchTemplateId}"), LatestVersionNumber: ptr(int64(1)),
+			LaunchTemplateId: new("${CreateLaunchTemplate.LaunchTemplateId}"), LatestVersionNumber: new(int64(1)),
 		}}, nil
 	case *ssm.GetParameterInput:
 		if r.value == nil {
@@ -101,5 +101,3 @@ func (r *recorder) respond(service, action string, input any) (any, error) {
 	}
 	return nil, &smithy.GenericAPIError{Code: "DryRun", Message: action + " is not supported in a dry run"}
 }
-
-func ptr[T any](v T) *T { return &v }

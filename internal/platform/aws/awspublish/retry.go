@@ -32,8 +32,7 @@ type snapshotRetryer struct{ aws.Retryer }
 func (snapshotRetryer) MaxAttempts() int { return snapshotAttempts }
 
 func (r snapshotRetryer) IsErrorRetryable(err error) bool {
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		switch api.ErrorCode() {
 		case "RequestThrottleException", "ConcurrentLimitExceededException":
 			return true

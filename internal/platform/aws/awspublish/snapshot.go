@@ -33,7 +33,7 @@ var zeroBlock [blockSize]byte
 func (p *publication) snapshot(ctx context.Context) (string, error) {
 	pages := ec2.NewDescribeSnapshotsPaginator(describer{snapshots: p.clients.EC2.DescribeSnapshots}, &ec2.DescribeSnapshotsInput{
 		OwnerIds: []string{"self"},
-		Filters:  []types.Filter{{Name: ptr("tag:" + tagRegistration), Values: []string{p.registration}}, {Name: ptr("status"), Values: []string{"completed"}}},
+		Filters:  []types.Filter{{Name: new("tag:" + tagRegistration), Values: []string{p.registration}}, {Name: new("status"), Values: []string{"completed"}}},
 	})
 	for pages.HasMorePages() { // a page may be empty
 		found, err := pages.NextPage(ctx)
@@ -48,15 +48,15 @@ func (p *publication) snapshot(ctx context.Context) (string, error) {
 	}
 
 	input := &ebs.StartSnapshotInput{
-		VolumeSize:  ptr((p.image.Size + gibibyte - 1) / gibibyte),
-		Description: ptr(p.image.Name + " " + p.image.Version),
-		Timeout:     ptr(int32(60)), // minutes without uploads after which AWS cancels the snapshot
+		VolumeSize:  new((p.image.Size + gibibyte - 1) / gibibyte),
+		Description: new(p.image.Name + " " + p.image.Version),
+		Timeout:     new(int32(60)), // minutes without uploads after which AWS cancels the snapshot
 	}
 	for _, t := range p.resourceTags() {
 		input.Tags = append(input.Tags, ebstypes.Tag{Key: t.Key, Value: t.Value})
 	}
 	if p.config.KMSKey != "" {
-		input.Encrypted, input.KmsKeyArn = ptr(true), &p.config.KMSKey
+		input.Encrypted, input.KmsKeyArn = new(true), &p.config.KMSKey
 	}
 	started, err := p.clients.EBS.StartSnapshot(ctx, input)
 	if err != nil {
@@ -78,7 +78,7 @@ func (p *publication) snapshot(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("cannot upload to the snapshot %s: %w", id, err)
 	}
 	_, err = p.clients.EBS.CompleteSnapshot(ctx, &ebs.CompleteSnapshotInput{
-		SnapshotId: &id, ChangedBlocksCount: ptr(int32(sent.count)), Checksum: &sent.checksum,
+		SnapshotId: &id, ChangedBlocksCount: new(int32(sent.count)), Checksum: &sent.checksum,
 		ChecksumAlgorithm: ebstypes.ChecksumAlgorithmChecksumAlgorithmSha256, ChecksumAggregationMethod: ebstypes.ChecksumAggregationMethodChecksumAggregationLinear,
 	})
 	if err != nil {
@@ -144,8 +144,8 @@ func (p *publication) upload(ctx context.Context, id string) (uploaded, error) {
 		group.Go(func() error {
 			defer pool.Put(block)
 			_, err := p.clients.EBS.PutSnapshotBlock(groupCtx, &ebs.PutSnapshotBlockInput{
-				SnapshotId: &id, BlockIndex: &index, BlockData: bytes.NewReader(block[:]), DataLength: ptr(int32(blockSize)),
-				Checksum: ptr(base64.StdEncoding.EncodeToString(sum[:])), ChecksumAlgorithm: ebstypes.ChecksumAlgorithmChecksumAlgorithmSha256,
+				SnapshotId: &id, BlockIndex: &index, BlockData: bytes.NewReader(block[:]), DataLength: new(int32(blockSize)),
+				Checksum: new(base64.StdEncoding.EncodeToString(sum[:])), ChecksumAlgorithm: ebstypes.ChecksumAlgorithmChecksumAlgorithmSha256,
 			})
 			return err
 		})

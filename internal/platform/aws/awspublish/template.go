@@ -34,7 +34,7 @@ func marshal(v any) ([]byte, error) {
 func tagList(tags map[string]string) []types.Tag {
 	var list []types.Tag
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
-		list = append(list, types.Tag{Key: ptr(key), Value: ptr(tags[key])})
+		list = append(list, types.Tag{Key: new(key), Value: new(tags[key])})
 	}
 	return list
 }
@@ -54,7 +54,7 @@ func (p *publication) templateData(image types.Image) *types.RequestLaunchTempla
 	if _, given := tags["Name"]; !given {
 		tags["Name"] = p.request.Name
 	}
-	root := &types.LaunchTemplateEbsBlockDeviceRequest{Encrypted: ptr(true), VolumeType: types.VolumeTypeGp3, DeleteOnTermination: ptr(true)}
+	root := &types.LaunchTemplateEbsBlockDeviceRequest{Encrypted: new(true), VolumeType: types.VolumeTypeGp3, DeleteOnTermination: new(true)}
 	if p.config.KMSKey != "" {
 		root.KmsKeyId = &p.config.KMSKey
 	}
@@ -64,20 +64,20 @@ func (p *publication) templateData(image types.Image) *types.RequestLaunchTempla
 	data := &types.RequestLaunchTemplateData{
 		ImageId:      image.ImageId,
 		InstanceType: types.InstanceType(p.config.InstanceType),
-		EbsOptimized: ptr(true),
+		EbsOptimized: new(true),
 		// No KeyName: SSH login is not possible.
 		MetadataOptions: &types.LaunchTemplateInstanceMetadataOptionsRequest{
 			HttpEndpoint: types.LaunchTemplateInstanceMetadataEndpointStateEnabled, HttpTokens: types.LaunchTemplateHttpTokensStateRequired,
-			HttpPutResponseHopLimit: ptr(int32(1)), HttpProtocolIpv6: types.LaunchTemplateInstanceMetadataProtocolIpv6Disabled,
+			HttpPutResponseHopLimit: new(int32(1)), HttpProtocolIpv6: types.LaunchTemplateInstanceMetadataProtocolIpv6Disabled,
 			InstanceMetadataTags: types.LaunchTemplateInstanceMetadataTagsStateEnabled,
 		},
-		Monitoring: &types.LaunchTemplatesMonitoringRequest{Enabled: ptr(true)},
+		Monitoring: &types.LaunchTemplatesMonitoringRequest{Enabled: new(true)},
 		// A single volume: systemd-repart creates the partitions for data, audit logs and /var on it.
 		BlockDeviceMappings: []types.LaunchTemplateBlockDeviceMappingRequest{{DeviceName: image.RootDeviceName, Ebs: root}},
 		NetworkInterfaces: []types.LaunchTemplateInstanceNetworkInterfaceSpecificationRequest{{
-			DeviceIndex: ptr(int32(0)), AssociatePublicIpAddress: ptr(false), DeleteOnTermination: ptr(true), Groups: p.config.SecurityGroups,
+			DeviceIndex: new(int32(0)), AssociatePublicIpAddress: new(false), DeleteOnTermination: new(true), Groups: p.config.SecurityGroups,
 		}},
-		EnclaveOptions: &types.LaunchTemplateEnclaveOptionsRequest{Enabled: ptr(false)},
+		EnclaveOptions: &types.LaunchTemplateEnclaveOptionsRequest{Enabled: new(false)},
 		// Keep the disk of a node that was shut down, so that it can be started again.
 		InstanceInitiatedShutdownBehavior: types.ShutdownBehaviorStop,
 	}
@@ -91,7 +91,7 @@ func (p *publication) templateData(image types.Image) *types.RequestLaunchTempla
 		data.Placement = &types.LaunchTemplatePlacementRequest{Tenancy: types.TenancyDedicated}
 	}
 	if len(p.request.NodeConfig) > 0 {
-		data.UserData = ptr(publish.Base64(p.request.NodeConfig))
+		data.UserData = new(publish.Base64(p.request.NodeConfig))
 	}
 	for _, resource := range []types.ResourceType{types.ResourceTypeInstance, types.ResourceTypeVolume, types.ResourceTypeNetworkInterface} {
 		data.TagSpecifications = append(data.TagSpecifications, types.LaunchTemplateTagSpecificationRequest{ResourceType: resource, Tags: tagList(tags)})
@@ -149,7 +149,7 @@ func (p *publication) launchTemplate(ctx context.Context, image types.Image) (te
 		return t, nil
 	}
 	p.log.Info("Making " + t.String() + " the default version...")
-	_, err = p.clients.EC2.ModifyLaunchTemplate(ctx, &ec2.ModifyLaunchTemplateInput{LaunchTemplateId: &t.id, DefaultVersion: ptr(strconv.FormatInt(t.version, 10))},
+	_, err = p.clients.EC2.ModifyLaunchTemplate(ctx, &ec2.ModifyLaunchTemplateInput{LaunchTemplateId: &t.id, DefaultVersion: new(strconv.FormatInt(t.version, 10))},
 		settling("InvalidLaunchTemplateId.VersionNotFound"))
 	if err != nil {
 		return template{}, fmt.Errorf("cannot make %s the default version: %w", t, err)

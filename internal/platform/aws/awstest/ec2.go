@@ -240,7 +240,7 @@ func (s *Server) describeVersions(form url.Values) (string, error) {
 		}
 		fmt.Fprintf(&out, "<item><launchTemplateId>%s</launchTemplateId><launchTemplateName>%s</launchTemplateName><versionNumber>%d</versionNumber>"+
 			"<defaultVersion>%t</defaultVersion><versionDescription>%s</versionDescription><launchTemplateData><imageId>%s</imageId></launchTemplateData></item>",
-			id, t.Name, n, n == t.Default, *cmp.Or(v.VersionDescription, ptr("")), *v.LaunchTemplateData.ImageId)
+			id, t.Name, n, n == t.Default, *cmp.Or(v.VersionDescription, new("")), *v.LaunchTemplateData.ImageId)
 	}
 	return "<launchTemplateVersionSet>" + out.String() + "</launchTemplateVersionSet>", nil
 }

@@ -103,7 +103,7 @@ func (s *Server) Wrote() []string {
 
 // AddImage adds an AMI of another builder.
 func (s *Server) AddImage(id string) {
-	s.Images[id] = &ec2.RegisterImageInput{RootDeviceName: ptr("/dev/sda1"), BootMode: types.BootModeValuesUefi}
+	s.Images[id] = &ec2.RegisterImageInput{RootDeviceName: new("/dev/sda1"), BootMode: types.BootModeValuesUefi}
 }
 
 // unsettled reports whether a change is not visible yet, which is so for its first reader if the server is slow:
@@ -113,8 +113,6 @@ func (s *Server) unsettled(change string) bool {
 	s.seen[change] = true
 	return s.Slow && first
 }
-
-func ptr[T any](v T) *T { return &v }
 
 // refusal is an error response.
 type refusal struct {

@@ -120,8 +120,6 @@ func isStatus(err error, status int) bool {
 	return errors.As(err, &api) && api.StatusCode == status
 }
 
-func ptr[T any](v T) *T { return &v }
-
 func (p *publication) tags() map[string]*string {
 	tags := map[string]*string{}
 	for key, value := range p.request.AllTags() {
@@ -161,11 +159,11 @@ func (p *publication) wantedDefinition() armcompute.GalleryImage {
 	return armcompute.GalleryImage{
 		Location: &p.config.Location, Tags: pointers(p.request.Tags),
 		Properties: &armcompute.GalleryImageProperties{
-			OSType: ptr(armcompute.OperatingSystemTypesLinux), OSState: ptr(armcompute.OperatingSystemStateTypesSpecialized),
-			HyperVGeneration: ptr(armcompute.HyperVGenerationV2), Architecture: ptr(p.architecture()),
-			Identifier: &armcompute.GalleryImageIdentifier{Publisher: ptr("strongroom"), Offer: &p.config.Definition, SKU: ptr("node")},
+			OSType: new(armcompute.OperatingSystemTypesLinux), OSState: new(armcompute.OperatingSystemStateTypesSpecialized),
+			HyperVGeneration: new(armcompute.HyperVGenerationV2), Architecture: new(p.architecture()),
+			Identifier: &armcompute.GalleryImageIdentifier{Publisher: new("strongroom"), Offer: &p.config.Definition, SKU: new("node")},
 			Features: []*armcompute.GalleryImageFeature{
-				{Name: ptr(featureSecurity), Value: ptr(trustedLaunch)}, {Name: ptr(featureControllers), Value: ptr(bothControllers)},
+				{Name: new(featureSecurity), Value: new(trustedLaunch)}, {Name: new(featureControllers), Value: new(bothControllers)},
 			},
 		},
 	}
@@ -262,7 +260,7 @@ func (p *publication) version(ctx context.Context) error {
 		Location: &c.Location, Tags: p.tags(),
 		Properties: &armcompute.GalleryImageVersionProperties{
 			StorageProfile: &armcompute.GalleryImageVersionStorageProfile{
-				OSDiskImage: &armcompute.GalleryOSDiskImage{Source: &armcompute.GalleryDiskImageSource{ID: ptr(p.id("disks/" + disk))}},
+				OSDiskImage: &armcompute.GalleryOSDiskImage{Source: &armcompute.GalleryDiskImageSource{ID: new(p.id("disks/" + disk))}},
 			},
 			PublishingProfile: &armcompute.GalleryImageVersionPublishingProfile{TargetRegions: []*armcompute.TargetRegion{{Name: &c.Location}}},
 		},
@@ -319,21 +317,21 @@ func (p *publication) disk(ctx context.Context) (string, error) {
 	}
 	p.log.Info("Uploading " + p.image.File + " to the disk " + name + "...")
 	properties := &armcompute.DiskProperties{
-		OSType: ptr(armcompute.OperatingSystemTypesLinux), HyperVGeneration: ptr(armcompute.HyperVGenerationV2),
-		CreationData: &armcompute.CreationData{CreateOption: ptr(armcompute.DiskCreateOptionUpload), UploadSizeBytes: &size},
+		OSType: new(armcompute.OperatingSystemTypesLinux), HyperVGeneration: new(armcompute.HyperVGenerationV2),
+		CreationData: &armcompute.CreationData{CreateOption: new(armcompute.DiskCreateOptionUpload), UploadSizeBytes: &size},
 	}
 	// The disk must declare what the image definition does.
 	if p.nvme {
-		properties.SupportedCapabilities = &armcompute.SupportedCapabilities{DiskControllerTypes: ptr(bothControllers)}
+		properties.SupportedCapabilities = &armcompute.SupportedCapabilities{DiskControllerTypes: new(bothControllers)}
 	}
 	if p.image.Architecture == publish.ARM64 {
 		if properties.SupportedCapabilities == nil {
 			properties.SupportedCapabilities = &armcompute.SupportedCapabilities{}
 		}
-		properties.SupportedCapabilities.Architecture = ptr(armcompute.ArchitectureArm64)
+		properties.SupportedCapabilities.Architecture = new(armcompute.ArchitectureArm64)
 	}
 	poller, err := p.clients.Disks.BeginCreateOrUpdate(ctx, c.ResourceGroup, name, armcompute.Disk{
-		Location: &c.Location, Tags: p.tags(), SKU: &armcompute.DiskSKU{Name: ptr(armcompute.DiskStorageAccountTypesStandardLRS)}, Properties: properties,
+		Location: &c.Location, Tags: p.tags(), SKU: &armcompute.DiskSKU{Name: new(armcompute.DiskStorageAccountTypesStandardLRS)}, Properties: properties,
 	}, nil)
 	if err == nil {
 		p.undo.Made("disk "+name, p.remove(p.id("disks/"+name)), func(ctx context.Context) error { return p.discardDisk(ctx, name) })
@@ -341,7 +339,7 @@ func (p *publication) disk(ctx context.Context) (string, error) {
 	if _, err := finish(ctx, p.clients.Poll, poller, err); err != nil {
 		return "", fmt.Errorf("cannot create the disk: %w", err)
 	}
-	access, err := p.clients.Disks.BeginGrantAccess(ctx, c.ResourceGroup, name, armcompute.GrantAccessData{Access: ptr(armcompute.AccessLevelWrite), DurationInSeconds: ptr(int32(4 * 3600))}, nil)
+	access, err := p.clients.Disks.BeginGrantAccess(ctx, c.ResourceGroup, name, armcompute.GrantAccessData{Access: new(armcompute.AccessLevelWrite), DurationInSeconds: new(int32(4 * 3600))}, nil)
 	granted, err := finish(ctx, p.clients.Poll, access, err)
 	if err != nil {
 		return "", fmt.Errorf("cannot get access to the disk: %w", err)
@@ -368,22 +366,22 @@ func (p *publication) revoke(ctx context.Context, name string) error {
 // model returns the scale set, without machines.
 func (p *publication) model() (armcompute.VirtualMachineScaleSet, error) {
 	c := p.config
-	managed := &armcompute.VirtualMachineScaleSetManagedDiskParameters{StorageAccountType: ptr(armcompute.StorageAccountTypesPremiumLRS)}
+	managed := &armcompute.VirtualMachineScaleSetManagedDiskParameters{StorageAccountType: new(armcompute.StorageAccountTypesPremiumLRS)}
 	if c.DiskEncryptionSet != "" {
 		managed.DiskEncryptionSet = &armcompute.DiskEncryptionSetParameters{ID: &c.DiskEncryptionSet}
 	}
 	// A single disk: systemd-repart creates the partitions for data, audit logs and /var on it.
 	disk := &armcompute.VirtualMachineScaleSetOSDisk{
-		CreateOption: ptr(armcompute.DiskCreateOptionTypesFromImage), Caching: ptr(armcompute.CachingTypesReadOnly), OSType: ptr(armcompute.OperatingSystemTypesLinux), ManagedDisk: managed,
+		CreateOption: new(armcompute.DiskCreateOptionTypesFromImage), Caching: new(armcompute.CachingTypesReadOnly), OSType: new(armcompute.OperatingSystemTypesLinux), ManagedDisk: managed,
 	}
 	if c.DiskSize > 0 {
 		disk.DiskSizeGB = &c.DiskSize
 	}
 	// No PublicIPAddressConfiguration, so no public address.
 	network := &armcompute.VirtualMachineScaleSetNetworkConfigurationProperties{
-		Primary: ptr(true), EnableAcceleratedNetworking: ptr(true),
+		Primary: new(true), EnableAcceleratedNetworking: new(true),
 		IPConfigurations: []*armcompute.VirtualMachineScaleSetIPConfiguration{{
-			Name: ptr("node"), Properties: &armcompute.VirtualMachineScaleSetIPConfigurationProperties{Primary: ptr(true), Subnet: &armcompute.APIEntityReference{ID: &c.Subnet}},
+			Name: new("node"), Properties: &armcompute.VirtualMachineScaleSetIPConfigurationProperties{Primary: new(true), Subnet: &armcompute.APIEntityReference{ID: &c.Subnet}},
 		}},
 	}
 	if c.SecurityGroup != "" {
@@ -392,35 +390,35 @@ func (p *publication) model() (armcompute.VirtualMachineScaleSet, error) {
 	machine := &armcompute.VirtualMachineScaleSetVMProfile{
 		// No OSProfile, because a specialized image has no administrator account.
 		SecurityProfile: &armcompute.SecurityProfile{
-			SecurityType: ptr(armcompute.SecurityTypesTrustedLaunch),
-			UefiSettings: &armcompute.UefiSettings{SecureBootEnabled: &c.SecureBoot, VTpmEnabled: ptr(true)},
+			SecurityType: new(armcompute.SecurityTypesTrustedLaunch),
+			UefiSettings: &armcompute.UefiSettings{SecureBootEnabled: &c.SecureBoot, VTpmEnabled: new(true)},
 		},
-		StorageProfile: &armcompute.VirtualMachineScaleSetStorageProfile{ImageReference: &armcompute.ImageReference{ID: ptr(p.versionID())}, OSDisk: disk},
+		StorageProfile: &armcompute.VirtualMachineScaleSetStorageProfile{ImageReference: &armcompute.ImageReference{ID: new(p.versionID())}, OSDisk: disk},
 		NetworkProfile: &armcompute.VirtualMachineScaleSetNetworkProfile{
-			NetworkInterfaceConfigurations: []*armcompute.VirtualMachineScaleSetNetworkConfiguration{{Name: ptr("node"), Properties: network}},
+			NetworkInterfaceConfigurations: []*armcompute.VirtualMachineScaleSetNetworkConfiguration{{Name: new("node"), Properties: network}},
 		},
-		DiagnosticsProfile: &armcompute.DiagnosticsProfile{BootDiagnostics: &armcompute.BootDiagnostics{Enabled: ptr(true)}},
+		DiagnosticsProfile: &armcompute.DiagnosticsProfile{BootDiagnostics: &armcompute.BootDiagnostics{Enabled: new(true)}},
 		// Without this, a node with a retire block never learns that its machine is being deleted.
 		ScheduledEventsProfile: &armcompute.ScheduledEventsProfile{
-			TerminateNotificationProfile: &armcompute.TerminateNotificationProfile{Enable: ptr(true), NotBeforeTimeout: ptr("PT15M")},
+			TerminateNotificationProfile: &armcompute.TerminateNotificationProfile{Enable: new(true), NotBeforeTimeout: new("PT15M")},
 		},
 	}
 	if !c.NoEncryptionAtHost { // a subscription without the feature may refuse even the value false
-		machine.SecurityProfile.EncryptionAtHost = ptr(true)
+		machine.SecurityProfile.EncryptionAtHost = new(true)
 	}
 	if len(p.request.NodeConfig) > 0 {
-		machine.UserData = ptr(publish.Base64(p.request.NodeConfig))
+		machine.UserData = new(publish.Base64(p.request.NodeConfig))
 	}
 	model := armcompute.VirtualMachineScaleSet{
-		Location: &c.Location, Tags: p.tags(), SKU: &armcompute.SKU{Name: &c.Size, Capacity: ptr(int64(0))},
+		Location: &c.Location, Tags: p.tags(), SKU: &armcompute.SKU{Name: &c.Size, Capacity: new(int64(0))},
 		Properties: &armcompute.VirtualMachineScaleSetProperties{
-			OrchestrationMode: ptr(armcompute.OrchestrationModeUniform), Overprovision: ptr(false),
-			UpgradePolicy: &armcompute.UpgradePolicy{Mode: ptr(armcompute.UpgradeModeManual)}, VirtualMachineProfile: machine,
+			OrchestrationMode: new(armcompute.OrchestrationModeUniform), Overprovision: new(false),
+			UpgradePolicy: &armcompute.UpgradePolicy{Mode: new(armcompute.UpgradeModeManual)}, VirtualMachineProfile: machine,
 		},
 	}
 	if c.Identity != "" {
 		model.Identity = &armcompute.VirtualMachineScaleSetIdentity{
-			Type: ptr(armcompute.ResourceIdentityTypeUserAssigned), UserAssignedIdentities: map[string]*armcompute.UserAssignedIdentitiesValue{c.Identity: {}},
+			Type: new(armcompute.ResourceIdentityTypeUserAssigned), UserAssignedIdentities: map[string]*armcompute.UserAssignedIdentitiesValue{c.Identity: {}},
 		}
 	}
 	text, err := json.Marshal(machine)
@@ -428,7 +426,7 @@ func (p *publication) model() (armcompute.VirtualMachineScaleSet, error) {
 		return model, err
 	}
 	sum := sha256.Sum256(text)
-	model.Tags[tagModel] = ptr(hex.EncodeToString(sum[:]))
+	model.Tags[tagModel] = new(hex.EncodeToString(sum[:]))
 	return model, nil
 }
 

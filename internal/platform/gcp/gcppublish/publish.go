@@ -303,7 +303,7 @@ func (p *publication) template() (*compute.InstanceTemplate, error) {
 		ShieldedInstanceConfig: &compute.ShieldedInstanceConfig{
 			EnableSecureBoot: p.config.SecureBoot, EnableVtpm: true, EnableIntegrityMonitoring: true, ForceSendFields: []string{"EnableSecureBoot"},
 		},
-		Scheduling: &compute.Scheduling{AutomaticRestart: googleapi.Bool(true), OnHostMaintenance: "MIGRATE"},
+		Scheduling: &compute.Scheduling{AutomaticRestart: new(true), OnHostMaintenance: "MIGRATE"},
 	}
 	if p.config.ServiceAccount != "" {
 		properties.ServiceAccounts = []*compute.ServiceAccount{{Email: p.config.ServiceAccount, Scopes: []string{compute.CloudPlatformScope}}}

@@ -117,9 +117,7 @@ const dialTimeout = 10 * time.Second
 func splice(a, b net.Conn) {
 	var group sync.WaitGroup
 	for _, way := range [][2]net.Conn{{a, b}, {b, a}} {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+		group.Go(func() {
 			_, err := io.Copy(way[1], way[0])
 			half, ok := way[1].(interface{ CloseWrite() error })
 			if ok && err == nil {
@@ -129,7 +127,7 @@ func splice(a, b net.Conn) {
 			// The connection is broken, so the other direction is of no use.
 			a.Close()
 			b.Close()
-		}()
+		})
 	}
 	group.Wait()
 }

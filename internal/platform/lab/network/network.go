@@ -157,11 +157,9 @@ func (n *Network) find(match func(*Lease) bool) (Lease, bool) {
 
 // run starts a goroutine that Close waits for.
 func (n *Network) run(f func()) {
-	n.group.Add(1)
-	go func() {
-		defer n.group.Done()
+	n.group.Go(func() {
 		f()
-	}()
+	})
 }
 
 var errClosed = errors.New("the network is closed")
