@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -69,7 +70,13 @@ func document(file string, content []byte) (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
-var yamlLine = lazy.Regexp(`^(?:yaml: )?(?:line [0-9]+: )?`)
+// messageOf leaves out the place that the library states.
+func messageOf(err error) string {
+	if located, ok := errors.AsType[*yaml.LoadError](err); ok {
+		return located.Message
+	}
+	return err.Error()
+}
 
 // syntaxFixes are hints for messages of the library.
 var syntaxFixes = []struct{ message, hint string }{
@@ -87,7 +94,6 @@ var noBreakSpace = lazy.Regexp(`(?m)^[ -]*(?:[A-Za-z0-9_.]+:)?\x{00A0}`)
 // syntaxError adds the place. The library often reports the beginning of the block with the error; the line with the error is the last one of the
 // shortest beginning of the file that gives the same message.
 func syntaxError(file string, content []byte, err error) error {
-	messageOf := func(err error) string { return yamlLine().ReplaceAllString(err.Error(), "") }
 	message := messageOf(err)
 	ends := []int{}
 	for i, c := range content {
@@ -177,15 +183,10 @@ func decodeStrict(node *yaml.Node, target any) error {
 		return err
 	}
 	if err := node.Decode(target); err != nil {
-		line, message := node.Line, strings.TrimPrefix(err.Error(), "yaml: ")
-		if te, ok := errors.AsType[*yaml.TypeError](err); ok {
-			message = te.Errors[0]
+		if located, ok := errors.AsType[*yaml.LoadError](err); ok {
+			return &lineError{cmp.Or(located.Mark.Line, node.Line), errors.New(located.Message)}
 		}
-		var found int
-		if n, _ := fmt.Sscanf(message, "line %d:", &found); n == 1 {
-			line, message = found, yamlLine().ReplaceAllString(message, "")
-		}
-		return &lineError{line, errors.New(message)}
+		return &lineError{node.Line, err}
 	}
 	return nil
 }
@@ -265,7 +266,7 @@ func conformScalar(node *yaml.Node, kind reflect.Kind, key string) error {
 	wrong := func(hint, format string, args ...any) error {
 		return &lineError{node.Line, hints.With(fmt.Errorf("%s: "+format, append([]any{key}, args...)...), hint)}
 	}
-	node.Tag, node.Style = "", 0
+	unquote(node)
 	if kind == reflect.Bool {
 		if !boolean().MatchString(node.Value) {
 			return wrong("", "%q is neither true nor false", node.Value)
@@ -284,4 +285,19 @@ func conformScalar(node *yaml.Node, kind reflect.Kind, key string) error {
 		}
 	}
 	return nil
+}
+
+// unquote gives a text the type that it would have without quotation marks, unless that is null, as for "~".
+func unquote(node *yaml.Node) {
+	node.Style = 0
+	if node.Tag != "!!str" {
+		return
+	}
+	var doc yaml.Node
+	if err := yaml.Unmarshal([]byte(node.Value), &doc); err != nil || len(doc.Content) == 0 {
+		return
+	}
+	if plain := doc.Content[0]; plain.Kind == yaml.ScalarNode && plain.Value == node.Value && plain.Tag != "!!null" {
+		node.Tag = plain.Tag
+	}
 }

@@ -52,7 +52,7 @@ func TestYAMLIsReadAsMeant(t *testing.T) {
 		"text: a\ntext: b":                     `site.yaml:2: mapping key "text" already defined at line 1`,
 		"number: 5\n\nlist: [a]\ntext: a: b\n": "site.yaml:4: mapping values are not allowed in this context\n  hint: quote a value that contains",
 		"number: 5\nlist:\n\t- a\n":            "site.yaml:3: found character that cannot start any token\n  hint: indent with blanks, not with tabs",
-		"number: 5\ntext: *.conf\n":            "site.yaml:2: did not find expected alphabetic or numeric character\n  hint: quote",
+		"number: 5\ntext: *.conf\n":            "site.yaml:2: unknown anchor '.conf' referenced\n  hint: quote",
 		"number:\u00a0 5\ntext: a\n":           "site.yaml:1: non-breaking space, which is no blank in YAML\n  hint: delete it",
 		"text: !!binary /w==":                  "site.yaml:1: binary values are not supported",
 		"text: !important\n":                   "site.yaml:1: YAML tags and anchors are not supported\n  hint: quote",

@@ -103,9 +103,9 @@ func substitute(node *yaml.Node, vars variables) (*yaml.Node, error) {
 		return nil, &lineError{node.Line, err}
 	}
 	if use := parameterUse().FindString(node.Value); use == node.Value && !strings.HasPrefix(use, "$$") {
-		out.Tag, out.Style = "", 0 // determine the type from the value
-		if out.Value != "" && out.ShortTag() == "!!null" {
-			out.Tag = "!!str" // a parameter with the text "null" or "~"
+		unquote(&out)
+		if out.Value == "" {
+			out.Tag = "!!null"
 		}
 	}
 	return &out, nil
