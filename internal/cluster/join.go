@@ -62,6 +62,7 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 		if err := j.marks.noteJoined(p.leader.state.clusterID); err != nil {
 			j.Log.WarnContext(ctx, "cannot update the mark of this node's reset", "error", err)
 		}
+		j.challenger = p.leader
 		j.followLineage(ctx, cmp.Or(p.leader.state.leaderCluster, p.leader.address)) // before the server can write an audit entry
 		j.Session.logInSoon()                                                        // The active node may have refused this address, which does not matter for the local server.
 		return Unseal, nil
@@ -124,10 +125,13 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 			return true, nil
 		case own.initialized && !own.sealed:
 			p.own = own
+			j.challenger = nil
 			return true, nil
 		case j.awaitsKeyHolders(own) != nil:
 			err = j.awaitsKeyHolders(own)
 			_ = wait.Sleep(ctx, wait.Jitter(10*j.Limits.Pace)) // the server asks both key services for each status
+		case own.seal == "shamir" && j.hasLostChallenge(ctx, own):
+			err = j.restartForChallenge(ctx)
 		case own.seal == "shamir":
 			err = failed("unseal this node with the cluster's unseal keys: imagebuild unseal", "the server is sealed and waits for its key holders")
 			_ = wait.Sleep(ctx, wait.Jitter(10*j.Limits.Pace)) // people may take hours, and a new server logs each request

@@ -102,6 +102,7 @@ type Joiner struct {
 	markFailed bool  // the last write of the member mark
 	vote       awaitedVote
 	assessed   assessment
+	challenger *checked // the node through which the server has joined, until the server is unsealed
 
 	auditRepair      auditRepair
 	lineageSource    lineageSource

@@ -71,5 +71,9 @@ func ExplainRejection(err error) error {
 				"the server has forgotten them, and nothing else has changed: the holders must give their shares again")
 		}
 	}
+	if strings.Contains(reason, "no expected answer") {
+		return hints.With(errors.New("the active node has changed since this server began to join"),
+			"the node restarts its server by itself, or else run imagebuild node restart for it; the holders then give their shares again")
+	}
 	return fmt.Errorf("the server did not take the share: %s", reason)
 }
