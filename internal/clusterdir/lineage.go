@@ -25,14 +25,14 @@ func (r *Record) SetFamily(f *lineage.Family) {
 
 // FamilyIn is [Record.Family], but takes the cluster's lineage from the nodes.
 func (r Record) FamilyIn(v View) *lineage.Family {
-	if id, isKnown := v.lineage(); isKnown {
+	if id, isKnown := v.Lineage(); isKnown {
 		return r.Family().Serving(id)
 	}
 	return r.Family()
 }
 
-// lineage asks the active node, or else the other members if they agree. A node without data has only drawn one.
-func (v View) lineage() (_ lineage.ID, isKnown bool) {
+// Lineage asks the active node, or else the other members if they agree. A node without data has only drawn one.
+func (v View) Lineage() (_ lineage.ID, isKnown bool) {
 	var named []lineage.ID
 	for _, n := range v.Select(func(n Node) bool { return n.Answers() && n.Status.Backups != nil }) {
 		switch n.Status.Server.State {

@@ -64,6 +64,8 @@ type Teardown struct {
 	Stopped bool `json:"stopped,omitempty"`
 	// Finished means that no machine is left. The directory still describes the cluster, for a restore.
 	Finished bool `json:"finished,omitempty"`
+	// Unconfirmed means that no machine has stated its lineage, so the machines may have been those of a copy.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // HasBegun is also true for a teardown that has finished.

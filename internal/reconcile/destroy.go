@@ -89,11 +89,6 @@ func (d *destroyer) run(ctx context.Context) error {
 	return nil
 }
 
-// recordLineage lets the machines say whose backups are theirs, because this copy of the directory may name another lineage.
-func (d *destroyer) recordLineage() error {
-	return d.Dir.UpdateRecord(func(r *clusterdir.Record) { r.SetFamily(r.FamilyIn(d.view)) })
-}
-
 // examine finds the cluster, and refuses one that this copy of the directory does not describe.
 func (d *destroyer) examine(ctx context.Context, mine version) (err error) {
 	if err := d.observeWithLease(ctx); err != nil {
@@ -148,7 +143,7 @@ func (d *destroyer) warn(sentence string) { d.warnings = append(d.warnings, sent
 
 // plan has the order of every teardown.
 func (d *destroyer) plan(ctx context.Context) (*plan, error) {
-	if err := errors.Join(d.checkMachinesAreKnown(), d.checkNotRestored()); err != nil {
+	if err := errors.Join(d.checkMachinesAreKnown(), d.checkNotRestored(), d.checkLineage(ctx)); err != nil {
 		return nil, err
 	}
 	securing, err := d.secure(ctx)

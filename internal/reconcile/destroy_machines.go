@@ -87,7 +87,9 @@ func mayLoseData(v clusterdir.View, machines []platform.Machine) bool {
 func recordTeardown(r *clusterdir.Run, finished bool) error {
 	author, _ := r.Access.Person()
 	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
-		record.Teardown = clusterdir.Teardown{Author: author, Time: time.Now().UTC(), Stopped: record.Teardown.Stopped, Finished: finished}
+		record.Teardown.Author = author
+		record.Teardown.Time = time.Now().UTC()
+		record.Teardown.Finished = finished
 	})
 }
 

@@ -1,12 +1,14 @@
 package reconcile
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -40,4 +42,31 @@ func TestCopyWithoutMachinesDoesNotCallTheClusterDestroyed(t *testing.T) {
 	}
 	d.record.Teardown.Time = time.Now()
 	must.NoError(t, d.checkMachinesAreKnown())
+}
+
+func TestSharedBackupsAreDeletedOnlyIfAMachineHasConfirmedItsLineage(t *testing.T) {
+	begun := time.Now()
+	deleting := clusterdir.Options{DeleteBackups: true}
+	for name, c := range map[string]struct {
+		options   clusterdir.Options
+		teardown  clusterdir.Teardown
+		isRefused bool
+	}{
+		"the machines are off":       {deleting, clusterdir.Teardown{}, true},
+		"they were off at the start": {deleting, clusterdir.Teardown{Time: begun, Unconfirmed: true}, true},
+		"they answered at the start": {deleting, clusterdir.Teardown{Time: begun}, false},
+		"the admin is sure":          {clusterdir.Options{DeleteBackups: true, AllowOutdated: true}, clusterdir.Teardown{}, false},
+		"nothing is deleted":         {clusterdir.Options{}, clusterdir.Teardown{}, false},
+	} {
+		dir := clusterdir.Directory(t.TempDir())
+		must.NoError(t, os.Symlink(t.TempDir(), dir.Path(backups.CopiesDir)))
+		d := destroyer{
+			up:       &up{observer: newObserver(&clusterdir.Run{Dir: dir, Options: c.options})},
+			record:   clusterdir.Record{ClusterID: "id", Teardown: c.teardown},
+			teardown: platform.Teardown{Machines: []platform.Machine{{Name: "prod-1"}}},
+		}
+		if err := d.checkLineage(t.Context()); (err != nil) != c.isRefused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

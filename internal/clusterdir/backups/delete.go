@@ -27,6 +27,15 @@ func UsersStores(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, e
 	return all, err
 }
 
+// AreShared reports whether [Delete] reaches a place that another copy of the directory may use too.
+func AreShared(ctx context.Context, r *clusterdir.Run) bool {
+	if linksCopies(r.Dir) {
+		return true
+	}
+	places, err := UsersStores(ctx, r)
+	return err != nil || len(places) > 0
+}
+
 // Delete deletes the cluster's archives in [CopiesDir] and in [UsersStores]. It returns the places that still have archives
 // with the cluster's name, because they have refused the deletion or because those are another cluster's.
 //
@@ -43,7 +52,7 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 	// The copies go last, so that nothing is lost here while a store cannot be reached.
 	replaced := snapshot.File{Directory: r.Dir.Path(CopiesDir + "/" + snapshot.ReplacedFolder)}
 	for _, place := range append(places, replaced, snapshot.File{Directory: r.Dir.Path(CopiesDir)}) {
-		isSharedFolder := !snapshot.IsStore(place.Name()) && isLink(r.Dir.Path(CopiesDir))
+		isSharedFolder := !snapshot.IsStore(place.Name()) && linksCopies(r.Dir)
 		if isSharedFolder && record.ClusterID == "" {
 			remaining = append(remaining, place.Name())
 			continue
@@ -67,8 +76,9 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 	return remaining, nil
 }
 
-func isLink(path string) bool {
-	_, err := os.Readlink(path)
+// linksCopies also counts a relative link, which no fresh clone could follow, but a copy beside the directory does.
+func linksCopies(dir clusterdir.Directory) bool {
+	_, err := os.Readlink(dir.Path(CopiesDir))
 	return err == nil
 }
 

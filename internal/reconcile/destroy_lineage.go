@@ -1,0 +1,41 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/node/lineage"
+)
+
+// The directory of a copy for tests may name the original's lineage, as after a reset of its files. Only the machines can
+// say whose backups are theirs.
+
+func (d *destroyer) recordLineage() error {
+	return d.Dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.SetFamily(r.FamilyIn(d.view))
+		r.Teardown.Unconfirmed = d.isUnconfirmed()
+	})
+}
+
+// isUnconfirmed goes by the first run of a teardown, which may have stopped or destroyed the machines.
+func (d *destroyer) isUnconfirmed() bool {
+	if _, isKnown := d.view.Lineage(); isKnown {
+		return false
+	}
+	if d.record.Teardown.HasBegun() {
+		return d.record.Teardown.Unconfirmed
+	}
+	mayHaveBackups := d.record.ClusterID != "" && d.record.Lineage != lineage.Pending
+	return mayHaveBackups && len(d.teardown.Machines) > 0
+}
+
+func (d *destroyer) checkLineage(ctx context.Context) error {
+	if !d.Options.DeleteBackups || d.Options.AllowOutdated || !d.isUnconfirmed() || !backups.AreShared(ctx, d.Run) {
+		return nil
+	}
+	return hints.With(errors.New("no machine has confirmed that the backups are its own, and they lie where a copy for tests would find the original's"),
+		"switch the machines on, or leave out --delete-backups; if you are sure that this is no copy, run "+d.RepeatWith("--allow-outdated"))
+}
