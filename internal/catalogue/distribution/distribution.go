@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
@@ -81,10 +82,18 @@ type Tenants struct {
 	Groups   []string // groups that may have additional members, which does not make them root
 }
 
-// All lists the distributions, the default of each layout first. It is a function so that the linker can omit the table from hostcheck, which does not
-// use it.
+// table is filled by [All], so that the linker can omit it from hostcheck, which does not use it.
+var table struct {
+	once sync.Once
+	all  []Distribution
+}
+
+// All lists the distributions, the default of each layout first. Callers must not change them.
 func All() []Distribution {
-	return []Distribution{trixie(), bookworm(), resolute(), noble(), rhel10(), rhel9(), amazon2023()}
+	table.once.Do(func() {
+		table.all = []Distribution{trixie(), bookworm(), resolute(), noble(), rhel10(), rhel9(), amazon2023()}
+	})
+	return table.all
 }
 
 // IDs lists the distributions that a layout supports.

@@ -38,11 +38,11 @@ func (s *Inventory) ForComparison() (*inventory.Inventory, error) {
 
 // imageLevel reads the image again, because a run may bake another one, or fetch an older one for a restore.
 func (s *Inventory) imageLevel() feature.Level {
-	baked, err := rollout.ReadBaked(s.dir.Path(clusterdir.ImageDir), nil)
+	level, err := rollout.ReadLevel(s.dir.Path(clusterdir.ImageDir))
 	if err != nil {
 		return s.image.Level
 	}
-	return baked.Level()
+	return level
 }
 
 func (s *Inventory) variantFor(r *clusterdir.Run) (v variant, err error) {

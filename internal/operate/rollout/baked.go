@@ -60,16 +60,9 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		name = filepath.Join(name, image.ManifestName)
 	}
-	content, err := text.ReadFile(name)
+	m, err := readManifest(name)
 	if err != nil {
-		return Baked{}, fmt.Errorf("read the image's manifest: %w", err)
-	}
-	var m manifest
-	if err := strictjson.Extensible(content, &m); err != nil {
-		return Baked{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
-	}
-	if m.Schema != image.ManifestSchema || m.RootHash == "" {
-		return Baked{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
+		return Baked{}, err
 	}
 	t := Baked{Target: Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}}
 	t.Server, t.platform, _ = strings.Cut(m.Profile, "/")
@@ -91,8 +84,26 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 	return t, addProof(&t.Target, filepath.Join(statement.ProofDir(dir), proofName))
 }
 
-// Level returns what the nodes of the image can do.
-func (b Baked) Level() feature.Level { return b.level }
+func readManifest(name string) (manifest, error) {
+	content, err := text.ReadFile(name)
+	if err != nil {
+		return manifest{}, fmt.Errorf("read the image's manifest: %w", err)
+	}
+	var m manifest
+	if err := strictjson.Extensible(content, &m); err != nil {
+		return manifest{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
+	}
+	if m.Schema != image.ManifestSchema || m.RootHash == "" {
+		return manifest{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
+	}
+	return m, nil
+}
+
+// ReadLevel returns what the nodes of the image in a directory can do. It reads only the manifest.
+func ReadLevel(dir string) (feature.Level, error) {
+	m, err := readManifest(filepath.Join(dir, image.ManifestName))
+	return m.FeatureLevel, err
+}
 
 // Image describes the image for the checks of node.hcl.
 func (b Baked) Image() (validate.Image, error) {
