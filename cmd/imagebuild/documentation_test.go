@@ -33,7 +33,7 @@ func TestIncompleteCallsAreRefused(t *testing.T) {
 	program.Refuses(t, map[string]string{
 		"imagebuild up":                                  "name one directory",
 		"imagebuild up prod --frobnicate":                "unknown flag",
-		"imagebuild up prod --timeout soon":              "invalid duration",
+		"imagebuild up prod --timeout soon":              "must be a duration",
 		"imagebuild destroy prod --yes":                  "--yes requires --cluster",
 		"imagebuild diff out/a":                          "want two images",
 		"imagebuild verify out/image":                    "exactly one of --key and --transit",

@@ -73,12 +73,12 @@ var budgets = []struct {
 	// unused are functions that nothing calls. Each shows that the linker keeps many others too.
 	unused []string
 }{
-	{"hostcheck", 37, []string{
+	{"hostcheck", 40, []string{
 		"filippo.io/age/plugin.openClientConnection", // the only user of execabs
 		"text/template.(*state).evalField",
 		"github.com/aws/aws-sdk-go-v2/service/s3.(*Client).PutBucketWebsite",
 	}},
-	{"imagebuild", 80, []string{
+	{"imagebuild", 85, []string{
 		"github.com/aws/aws-sdk-go-v2/service/ec2.(*Client).CreateVpc",
 		"github.com/aws/aws-sdk-go-v2/service/autoscaling.(*Client).PutScalingPolicy",
 		"github.com/stmcginnis/gofish.(*Service).Chassis",

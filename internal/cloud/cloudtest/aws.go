@@ -161,10 +161,11 @@ func (a *AWS) list(w http.ResponseWriter, q url.Values, max int) {
 			fmt.Fprintf(&b, `<item><key>%s</key><value>%s</value></item>`, html.EscapeString(key), html.EscapeString(value))
 		}
 		fmt.Fprint(&b, `</tagSet><networkInterfaceSet><item><networkInterfaceId>eni-551ba033</networkInterfaceId><privateIpAddress>192.0.2.99</privateIpAddress>`)
+		fmt.Fprint(&b, `<ipv6AddressesSet>`)
 		for _, v6 := range i.IPv6 {
-			fmt.Fprintf(&b, `<ipv6AddressesSet><item><ipv6Address>%s</ipv6Address></item></ipv6AddressesSet>`, v6)
+			fmt.Fprintf(&b, `<item><ipv6Address>%s</ipv6Address></item>`, v6)
 		}
-		fmt.Fprint(&b, `</item></networkInterfaceSet></item></instancesSet></item>`)
+		fmt.Fprint(&b, `</ipv6AddressesSet></item></networkInterfaceSet></item></instancesSet></item>`)
 	}
 	fmt.Fprint(&b, `</reservationSet>`)
 	if end < len(matching) {

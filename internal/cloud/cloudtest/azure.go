@@ -35,7 +35,7 @@ const AzureToken = "eyJ0eXAi.PLANTED.EXAMPLE"
 
 // audience is the resource of tokens for the management API, as the SDK has it.
 func (a *Azure) audience() string {
-	return map[string]string{"AzurePublicCloud": "https://management.core.windows.net/", "AzureChinaCloud": "https://management.core.chinacloudapi.cn"}[a.Environment]
+	return map[string]string{"AzurePublicCloud": "https://management.core.windows.net/", "AzureChinaCloud": "https://management.core.chinacloudapi.cn/"}[a.Environment]
 }
 
 func (a *Azure) management() string {
