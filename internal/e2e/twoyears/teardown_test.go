@@ -84,7 +84,8 @@ func (s *story) requireChoiceWithoutBackup() {
 	s.expect(admin, destroy+" --no-backup", 0, "DATA MAY BE LOST")
 	s.expectMachines(0)
 
-	s.expect(admin, destroy+" --delete-backups", 0, "start an empty cluster")
+	s.expect(admin, destroy+" --delete-backups", failed, "no machine has confirmed")
+	s.expect(admin, destroy+" --delete-backups --allow-outdated", 0, "start an empty cluster")
 	if left := admin.glob(copies + "/*"); len(left) > 0 {
 		s.t.Errorf("these files are left: %q", left)
 	}

@@ -115,7 +115,7 @@ func TestSPDX(t *testing.T) {
 			}
 		}
 	}
-	if want := "pkg:deb/debian/acpid@1%3A2.0.34-1%2Bb1?arch=amd64&distro=debian-13&upstream=acpid%401%3A2.0.34-1"; acpid == nil || acpid.PackageExternalReferences[0].Locator != want {
+	if want := "pkg:deb/debian/acpid@1:2.0.34-1%2Bb1?arch=amd64&distro=debian-13&upstream=acpid%401:2.0.34-1"; acpid == nil || acpid.PackageExternalReferences[0].Locator != want {
 		t.Errorf("%+v, want the package URL %s", acpid.PackageExternalReferences[0], want)
 	}
 }

@@ -40,12 +40,12 @@ func TestMain(m *testing.M) {
 type token []byte
 
 func (t token) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
-	if stanzas[0].Type != "p256tag" {
+	if stanzas[0].Type != "p256tagv2" {
 		return nil, age.ErrIncorrectIdentity
 	}
 	key := must.Get(hpke.DHKEM(ecdh.P256()).NewPrivateKey(t))
 	encapsulated := must.Get(base64.RawStdEncoding.DecodeString(stanzas[0].Args[1]))
-	recipient := must.Get(hpke.NewRecipient(encapsulated, key, hpke.HKDFSHA256(), hpke.ChaCha20Poly1305(), []byte("age-encryption.org/p256tag")))
+	recipient := must.Get(hpke.NewRecipient(encapsulated, key, hpke.HKDFSHA256(), hpke.ChaCha20Poly1305(), []byte("age-encryption.org/p256tagv2")))
 	return recipient.Open(nil, stanzas[0].Body)
 }
 

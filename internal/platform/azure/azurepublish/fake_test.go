@@ -102,7 +102,7 @@ func kindOf(path string) string {
 }
 
 // versionsOf are the API versions in which the SDK knows a kind.
-var versionsOf = map[string]string{"disks": "2024-03-02", "images": "2024-03-03", "versions": "2024-03-03", "virtualMachineScaleSets": "2024-11-01"}
+var versionsOf = map[string]string{"disks": "2026-03-02", "images": "2026-03-03", "versions": "2026-03-03", "virtualMachineScaleSets": "2026-04-01"}
 
 func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
