@@ -17,6 +17,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -83,7 +84,7 @@ func TestAuditSearchOfTheManual(t *testing.T) {
 	recipient := must.Get(age.ParseIdentities(bytes.NewReader(key)))[0].(*age.X25519Identity).Recipient()
 	pieces := storeAuditLog(t, "lab/backups", must.Get(clusterdir.Directory("lab").Open(platforms())).Cluster().Name, log, recipient)
 	storeAuditLog(t, "copies", "prod", log, recipient)
-	newer := must.Get(age.GenerateX25519Identity())
+	newer := must.Get(agekey.Generate())
 	must.NoError(t, access.WriteSecret(clusterdir.BackupKey, append([]byte(newer.String()+"\n"), key...))) // as after an admin has left
 
 	sh := docstest.NewShell(t, home, holder.IdentityVariable+"="+os.Getenv(holder.IdentityVariable))

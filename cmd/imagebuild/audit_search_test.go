@@ -5,8 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
@@ -15,7 +14,7 @@ import (
 
 func TestAuditRefusesAQueryThatWouldSilentlyFindNothing(t *testing.T) {
 	empty := t.TempDir()
-	key := writeTemporary(t, "key", must.Get(age.GenerateX25519Identity()).String())
+	key := writeTemporary(t, "key", must.Get(agekey.Generate()).String())
 	for flags, want := range map[string]string{
 		"--since=monday":                  `--since: "monday" is not a time`,
 		"--until=":                        `--until: "" is not a time`,

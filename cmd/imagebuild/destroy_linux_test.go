@@ -7,8 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -17,7 +16,7 @@ import (
 
 func TestDestroyRequiresTheClustersName(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	identity := " --identity " + writeTemporary(t, "key.txt", key.String())
 	dir := clusterdir.Directory(filepath.Join(t.TempDir(), "try"))
 	expect := func(verb, flags, input string, wantCode int, want string) {

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
@@ -195,7 +196,7 @@ func (s *holderSite) addLogins() {
 }
 
 func (s *holderSite) newPerson(name string, role operator.Role) *person {
-	p := &person{site: s, name: name, key: must.Get(age.GenerateX25519Identity())}
+	p := &person{site: s, name: name, key: must.Get(agekey.Generate())}
 	p.keyFile = writeTemporary(s.t, name+".txt", p.key.String())
 	p.context = s.operators.ContextFile(s.operators.Issue(role))
 	return p

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -83,7 +84,7 @@ func TestSupportArchiveIsEncryptedAndNamesWhatIsMissing(t *testing.T) {
 	}
 	sound, down, odd := site.Start("a", diagnosable(t, "gate closed")), site.Start("b", nil), site.Start("c", hostile)
 	down.Stop()
-	identity, _ := age.GenerateX25519Identity()
+	identity, _ := agekey.Generate()
 	output := filepath.Join(t.TempDir(), "ticket")
 	command := []string{"node", "support", "--context-file", site.ContextFile(site.Issue(operator.Reader)), "-o", output}
 

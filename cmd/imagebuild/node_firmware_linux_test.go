@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -109,7 +110,7 @@ var acceptTPM = regexp.MustCompile(` --accept-tpm \S+`)
 
 func TestRecoveryKeyGoesOnlyToAVettedAndKnownMachine(t *testing.T) {
 	n := oneEncrypted(t)
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	unattested := "firmware unlock --yes --identity " + writeTemporary(t, "key", key.String())
 	unlock := unattested + n.attestFlag(t)
 
@@ -144,7 +145,7 @@ func TestRecoveryKeyGoesOnlyToAVettedAndKnownMachine(t *testing.T) {
 func TestDirectoryUnlocksAllNodes(t *testing.T) {
 	t.Setenv(nodeclient.FileVariable, filepath.Join(t.TempDir(), "contexts"))
 	t.Setenv(nodeclient.ContextVariable, "")
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	dir := clusterdir.Directory(filepath.Join(t.TempDir(), "prod"))
 	asAlice := string(dir) + " --identity " + writeTemporary(t, "key", key.String())
 	if code, _, stderr := cli(strings.Fields("init " + asAlice + " --platform=vm --hypervisor=libvirt --name=vault.example.net " +
@@ -200,7 +201,7 @@ func oneEncrypted(t *testing.T) *encryptedNode {
 func lockKnownNode(t *testing.T, n *encryptedNode) (unlock, file string) {
 	requireNodeCommand(t, "firmware cancel --all --yes", exitOK, "no change is announced")
 	n.Boot(changedKeys)
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	unlock = "firmware unlock --yes --node " + n.api.Address + " --identity " + writeTemporary(t, "key", key.String())
 	return unlock + n.attestFlag(t) + " --recovery-file ", recoveryFile(key.Recipient(), rebindtest.RecoveryKey)
 }

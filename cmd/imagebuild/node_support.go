@@ -98,6 +98,7 @@ func readRecipients(keys []string) (recipients []age.Recipient, _ error) {
 		if err != nil {
 			return nil, errors.New("--recipient is neither a public key (age1…) nor a readable file")
 		}
+		//lint:ignore SA1019 People choose their own kind of key.
 		inFile, err := age.ParseRecipients(bytes.NewReader(content))
 		if err != nil {
 			return nil, fmt.Errorf("--recipient: %s must contain one public key (age1…) on each line", key)

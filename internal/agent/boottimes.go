@@ -30,7 +30,7 @@ func (s *Systemd) BootTimes(ctx context.Context, server string) (boottime.Boot, 
 	var m boottime.Manager
 	for name, value := range map[string]*time.Duration{"Firmware": &m.Firmware, "Loader": &m.Loader, "InitRD": &m.InitRD, "Userspace": &m.Userspace, "Finish": &m.Finish} {
 		err := s.with(ctx, func(conn *systemd.Conn) error {
-			text, err := conn.GetManagerProperty(name + "TimestampMonotonic")
+			text, err := conn.GetManagerPropertyContext(ctx, name+"TimestampMonotonic")
 			if err != nil {
 				return err
 			}

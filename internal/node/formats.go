@@ -6,6 +6,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -80,7 +81,7 @@ func ParseRecipient(text string) (age.Recipient, error) {
 	if strings.HasPrefix(text, "age1pq1") {
 		return age.ParseHybridRecipient(text)
 	}
-	return age.ParseX25519Recipient(text)
+	return agekey.ParseX25519(text)
 }
 
 // checkUnique reports the repeated entries of a list.

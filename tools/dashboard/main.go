@@ -1,6 +1,8 @@
 // Command dashboard writes the Grafana dashboard of docs/monitoring: `go run ./tools/dashboard > docs/monitoring/strongroom-dashboard.json`.
 package main
 
+//lint:file-ignore SA1019 The classic model is the one that earlier releases of Grafana import too.
+
 import (
 	"encoding/json"
 	"fmt"

@@ -1,5 +1,7 @@
 package main
 
+//lint:file-ignore SA1019 The classic model is the one that earlier releases of Grafana import too.
+
 import (
 	"bytes"
 	"context"

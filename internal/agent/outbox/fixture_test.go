@@ -17,6 +17,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/node"
@@ -47,7 +48,7 @@ func newMachineOn(t testing.TB, partition string, stores ...objectstore.Store) *
 	for _, path := range []string{SocketPath, StatusPath} {
 		must.NoError(t, os.MkdirAll(filepath.Dir(root+path), 0o700))
 	}
-	m := &machine{t: t, root: root, log: partition + "/audit.log", key: must.Get(age.GenerateX25519Identity()), client: Client{root}, stop: func() {}}
+	m := &machine{t: t, root: root, log: partition + "/audit.log", key: must.Get(agekey.Generate()), client: Client{root}, stop: func() {}}
 	m.settings = node.AuditTrail{Cluster: "prod", NodeID: "first", Recipients: []string{m.key.Recipient().String()}, KeepFor: 365 * 24 * time.Hour}
 	for _, store := range stores {
 		m.settings.Stores = append(m.settings.Stores, store.Name())

@@ -15,6 +15,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -178,7 +179,7 @@ func TestEntriesAreNoOlderThanTheLastLookAtWhichAllWereSealed(t *testing.T) {
 func TestChangedRecipientsApplyAtOnceAndAnotherClusterGetsNoEarlierEntry(t *testing.T) {
 	m := newMachine(t)
 	replaceKey := func() *age.X25519Identity {
-		key := must.Get(age.GenerateX25519Identity())
+		key := must.Get(agekey.Generate())
 		m.settings.Recipients = []string{key.Recipient().String()}
 		m.configure()
 		return key

@@ -8,8 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -24,9 +23,9 @@ func newKeeper(t *testing.T, config node.Config) *Keeper {
 }
 
 func TestKeeperSealsToTheBackupsOrElseToTheRecoveryKey(t *testing.T) {
-	identity := must.Get(age.GenerateX25519Identity())
+	identity := must.Get(agekey.Generate())
 	ours := []string{identity.Recipient().String()}
-	other := []string{must.Get(age.GenerateX25519Identity()).Recipient().String()}
+	other := []string{must.Get(agekey.Generate()).Recipient().String()}
 	for _, config := range []node.Config{
 		{Identity: node.Identity{Snapshot: &node.Snapshot{Recipients: ours}}, Recovery: &node.Recovery{Recipients: other}},
 		{Recovery: &node.Recovery{Recipients: ours}},

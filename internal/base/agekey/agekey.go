@@ -41,12 +41,14 @@ func Parse(text string) (age.Recipient, error) {
 	case strings.HasPrefix(text, "ecdsa-"), strings.HasPrefix(text, "sk-"):
 		return nil, invalid("this kind of SSH key cannot decrypt; " + kindsHint)
 	case strings.HasPrefix(text, "ssh-"):
+		//lint:ignore SA1019 People choose their own kind of key.
 		recipient, err = agessh.ParseRecipient(text)
 	case err != nil:
-		recipient, err = age.ParseX25519Recipient(text)
+		recipient, err = ParseX25519(text)
 	case name == "pq":
 		recipient, err = age.ParseHybridRecipient(text)
 	case name == "tag", name == "tagpq":
+		//lint:ignore SA1019 People choose their own kind of key.
 		recipient, err = tag.ParseRecipient(text)
 	case name == "yubikey":
 		recipient, err = newPIVRecipient(data)

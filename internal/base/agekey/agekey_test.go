@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
 	"filippo.io/age/plugin"
 	"filippo.io/nistec"
 	"golang.org/x/crypto/chacha20poly1305"
@@ -20,7 +19,7 @@ import (
 )
 
 func TestAnUnusableKeyIsExplainedAndNeverQuoted(t *testing.T) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(Generate())
 	public := key.Recipient().String()
 	for text, want := range map[string]string{
 		key.String():                                 "this is the private key",

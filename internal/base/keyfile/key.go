@@ -8,6 +8,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
@@ -19,7 +20,7 @@ type Key struct {
 
 // Next returns a key whose new files the owners of k cannot open. The zero key gives the first key of a directory.
 func (k Key) Next() (Key, error) {
-	fresh, err := age.GenerateX25519Identity()
+	fresh, err := agekey.Generate()
 	if err != nil {
 		return Key{}, err
 	}
@@ -80,7 +81,7 @@ func ReadRecipient(folder string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	recipient, err := age.ParseX25519Recipient(strings.TrimSpace(string(content)))
+	recipient, err := agekey.ParseX25519(strings.TrimSpace(string(content)))
 	if err != nil {
 		return "", hints.With(fmt.Errorf("%s does not contain one public key of age", path), "restore it from version control")
 	}

@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -20,7 +21,7 @@ import (
 func newFolder(t *testing.T) (folder string, key Key, admin *age.X25519Identity) {
 	folder = t.TempDir()
 	key = must.Get(Key{}.Next())
-	admin = must.Get(age.GenerateX25519Identity())
+	admin = must.Get(agekey.Generate())
 	must.NoError(t, os.Mkdir(filepath.Join(folder, AdminsDir), 0o700))
 	put(t, folder, RecipientFile, []byte(key.Recipient()))
 	put(t, folder, "admins/aaron.age", []byte("<<<<<<< a conflict"))

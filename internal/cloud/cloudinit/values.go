@@ -125,13 +125,12 @@ func tidy(n *yaml.Node) {
 // decode refuses each value of the wrong shape, and decodes the others.
 func (b *Builder) decode(n *yaml.Node, into any) error {
 	err := n.Decode(into)
-	misfits, ok := errors.AsType[*yaml.TypeError](err)
+	misfits, ok := errors.AsType[*yaml.LoadErrors](err)
 	if !ok {
 		return err
 	}
 	for _, problem := range misfits.Errors {
-		line, _, _ := strings.Cut(problem, ":") // The rest names a type of Go.
-		b.Refuse("%s: the value has the wrong form, and is left out", line)
+		b.Refuse("line %d: the value has the wrong form, and is left out", problem.Mark.Line) // Its message names a type of Go.
 	}
 	return nil
 }

@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
 )
 
 var noon = time.Date(2027, 1, 5, 12, 0, 0, 0, time.UTC)
 
 func newWriter(t testing.TB) (Writer, *age.X25519Identity) {
 	t.Helper()
-	identity, err := age.GenerateX25519Identity()
+	identity, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -16,7 +15,7 @@ import (
 func TestKeepOnNodeKeepsAShareBesideItsSink(t *testing.T) {
 	for keep, want := range map[bool]int{false: 0, true: 1} {
 		sink := node.BootstrapSink{Type: "file", Options: map[string]string{"path": filepath.Join(t.TempDir(), "share")}}
-		share := node.BootstrapShare{Name: "alice", Age: must.Get(age.GenerateX25519Identity()).Recipient().String(), Sink: sink}
+		share := node.BootstrapShare{Name: "alice", Age: must.Get(agekey.Generate()).Recipient().String(), Sink: sink}
 		r := &run{state: &progress{}, config: &node.Bootstrap{Threshold: 1, Shares: []node.BootstrapShare{share}, KeepOnNode: keep}}
 		r.Options = Options{Directory: t.TempDir(), Kept: keyshares.Kept(t.TempDir()), Print: func(string) {}, Now: time.Now}
 		r.Identity.ClusterName = "prod"

@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -25,7 +26,7 @@ import (
 
 // sealRoot encrypts the root token, which is saved on disk, to a new key on a tmpfs. Neither is enough alone, and a reboot deletes the key.
 func sealRoot(keyPath string, token []byte) (string, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := agekey.Generate()
 	if err != nil {
 		return "", err
 	}

@@ -9,12 +9,13 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func example() (Envelope, *age.X25519Identity) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	e := Envelope{Cluster: "prod", What: "share alice", Kind: UnsealKey, Threshold: 1, Recipient: key.Recipient().String()}
 	e.Holders = []Holder{{"alice", e.Recipient}}
 	return must.Get(e.Encrypt([]byte("secret"))), key

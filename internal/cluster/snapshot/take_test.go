@@ -19,6 +19,7 @@ import (
 	"filippo.io/age"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -56,7 +57,7 @@ func leads() cluster.SourceState {
 // key makes an identity for a test.
 func key(t testing.TB) *age.X25519Identity {
 	t.Helper()
-	k, err := age.GenerateX25519Identity()
+	k, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

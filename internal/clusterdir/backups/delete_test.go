@@ -11,8 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -80,7 +79,7 @@ func TestDeletionSparesOtherClustersAndWhatIsRetained(t *testing.T) {
 func TestCopyDeletesOnlyItsOwnBackups(t *testing.T) {
 	const ofCopy = "20270101T000000Z-0000000c"
 	store := retainingStore{snapshot.File{Directory: t.TempDir()}}
-	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	recipient := must.Get(agekey.Generate()).Recipient().String()
 	original := snapshottest.Backup{Recipient: recipient}.Write(t, store.Directory)
 	snapshottest.Backup{Recipient: recipient, Lineage: ofCopy}.Write(t, store.Directory)
 	isEmptied := must.Get(deleteIn(t.Context(), store, "prod", "id", lineage.Of(ofCopy)))
@@ -100,7 +99,7 @@ func (cloudPlatform) Credentials(context.Context, *clusterdir.Run) ([]string, er
 func TestCopyDeletesNoAncestorsThroughALink(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must.NoError(t, os.Mkdir("drill", 0o700))
-	original := snapshottest.Backup{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Write(t, "shared")
+	original := snapshottest.Backup{Recipient: must.Get(agekey.Generate()).Recipient().String()}.Write(t, "shared")
 	must.NoError(t, os.Symlink("../shared", "drill/backups"))
 	r := &clusterdir.Run{Dir: "drill", Provider: cloudPlatform{}}
 	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) {

@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -55,8 +56,8 @@ func newSite(t *testing.T, seal string) *site {
 		s.product = "openbao"
 	}
 	s.binary = servertest.Binary(t, servertest.Variable())
-	s.backupKey = must.Get(age.GenerateX25519Identity())
-	s.alice = must.Get(age.GenerateX25519Identity())
+	s.backupKey = must.Get(agekey.Generate())
+	s.alice = must.Get(agekey.Generate())
 	s.useSink(`sink "file" {}`)
 	s.run = &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Provider: s, Access: s, Say: s.say, Options: clusterdir.Options{Timeout: 2 * time.Minute}}
 	must.NoError(t, os.Mkdir(s.run.Dir.Path(clusterdir.KeysDir), 0o700))

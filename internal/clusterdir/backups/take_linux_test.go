@@ -6,11 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -49,7 +48,7 @@ func TestOnlyAMissingBlockExcusesABackup(t *testing.T) {
 
 func TestDailyFetchIsAdvisedOncePerRun(t *testing.T) {
 	sink := snapshot.File{Directory: t.TempDir()}
-	taken := snapshottest.Backup{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Write(t, sink.Directory)
+	taken := snapshottest.Backup{Recipient: must.Get(agekey.Generate()).Recipient().String()}.Write(t, sink.Directory)
 	operators := operatortest.NewSite(t)
 	archivist := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()},
 		Open: func() (string, []snapshot.Sink, error) { return taken.ClusterName, []snapshot.Sink{sink}, nil }}

@@ -12,6 +12,7 @@ import (
 	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -29,7 +30,7 @@ type team struct {
 var privateKeys = sync.OnceValue(func() map[string]*age.X25519Identity {
 	all := map[string]*age.X25519Identity{}
 	for _, name := range []string{"alice", "bob", "carol", "ci", "dave"} {
-		all[name] = must.Get(age.GenerateX25519Identity())
+		all[name] = must.Get(agekey.Generate())
 	}
 	return all
 })

@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
@@ -83,7 +82,7 @@ func TestPruneKnowsImagesOfAnEarlierKeyByTheirRootHash(t *testing.T) {
 func TestCopyLeavesTheImagesOfItsOriginal(t *testing.T) {
 	v := newImage(t, 16)
 	must.NoError(t, listingOf(t, v).Keep(t.Context(), v.image))
-	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	recipient := must.Get(agekey.Generate()).Recipient().String()
 	const before, original, after = "20260101T000000Z-0000000a", "20260201T000000Z-0000000b", "20260301T000000Z-0000000c"
 	snapshottest.Backup{Recipient: recipient, Lineage: original}.Write(t, v.dir.Path(clusterdir.BackupsDir))
 	leftBy := func(record clusterdir.Record) int {

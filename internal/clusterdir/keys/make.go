@@ -14,8 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/names"
@@ -192,7 +191,7 @@ func (s *Set) addPeople(cluster string, listed []Person) error {
 }
 
 func (s *Set) addAgeKey(private, public string) error {
-	key, err := age.GenerateX25519Identity()
+	key, err := agekey.Generate()
 	if err != nil {
 		return err
 	}

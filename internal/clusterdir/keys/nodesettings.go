@@ -70,6 +70,7 @@ func ReadRecipients(dir clusterdir.Directory, name string) (Recipients, error) {
 	if err != nil {
 		return Recipients{}, err
 	}
+	//lint:ignore SA1019 People choose their own kind of key.
 	if _, err := age.ParseRecipients(strings.NewReader(strings.Join(words, "\n"))); err != nil { // It may quote a secret.
 		return Recipients{}, hints.With(fmt.Errorf("%s is not a list of public age keys", dir.Path(name)), "restore the file from version control")
 	}

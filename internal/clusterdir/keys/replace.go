@@ -6,8 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -85,7 +84,7 @@ func (e *editor) replaceImageKeys() error {
 	if err := s.addImageKeys(e.Directory); err != nil {
 		return err
 	}
-	recovery, err := age.GenerateX25519Identity()
+	recovery, err := agekey.Generate()
 	if err != nil {
 		return err
 	}

@@ -11,8 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
@@ -151,7 +150,7 @@ func (d *draft) check() error {
 	if err != nil {
 		return err
 	}
-	key, err := age.GenerateX25519Identity()
+	key, err := agekey.Generate()
 	if err != nil {
 		return err
 	}

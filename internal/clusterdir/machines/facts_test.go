@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
@@ -92,7 +91,7 @@ func TestGatewayOfAMachineReplacesTheSharedRoute(t *testing.T) {
 }
 
 func TestRecipientsAreComparedWithThePrivateKey(t *testing.T) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	for place, s := range map[string]*site{`libvirt.hcl:\d\d: `: oldSite(t), "backup.pub:1: ": newSite(t)} {
 		s.secrets = map[string][]byte{clusterdir.BackupKey: []byte(key.String())}
 		expect(t, s.differences().Blocked(), place+".*"+key.Recipient().String())

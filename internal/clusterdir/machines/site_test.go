@@ -8,9 +8,8 @@ import (
 	"regexp"
 	"testing"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -65,7 +64,7 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-func newKey() string { return must.Get(age.GenerateX25519Identity()).Recipient().String() }
+func newKey() string { return must.Get(agekey.Generate()).Recipient().String() }
 
 func (s *site) read(name string) string { return string(must.Get(os.ReadFile(s.dir.Path(name)))) }
 

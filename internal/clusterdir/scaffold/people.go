@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -212,7 +213,7 @@ func (p *people) keyOfUser(identity *holder.Identity) (public string, err error)
 	if identity.Exists() {
 		return identity.PublicKey()
 	}
-	p.ownKey, err = age.GenerateX25519Identity()
+	p.ownKey, err = agekey.Generate()
 	if err != nil {
 		return "", err
 	}

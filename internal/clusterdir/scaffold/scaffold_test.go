@@ -20,6 +20,7 @@ import (
 	"filippo.io/age"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
@@ -64,7 +65,7 @@ func request(flags string) Request {
 	for flag := range strings.FieldsSeq(flags) {
 		name, value, _ := strings.Cut(flag, ":")
 		if person, found := strings.CutSuffix(value, "=KEY"); found {
-			value = person + "=" + must.Get(age.GenerateX25519Identity()).Recipient().String()
+			value = person + "=" + must.Get(agekey.Generate()).Recipient().String()
 		}
 		r.Flags[name] = append(r.Flags[name], value)
 	}

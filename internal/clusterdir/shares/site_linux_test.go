@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -97,7 +98,7 @@ func (s *site) newComputer(name string) {
 
 func (s *site) newKey(name string) {
 	s.newComputer(name)
-	s.keys[name] = must.Get(age.GenerateX25519Identity())
+	s.keys[name] = must.Get(agekey.Generate())
 	for _, role := range []operator.Role{operator.Holder, roleOf(name)} {
 		s.write("keys/"+string(role)+"s/"+name+".pub", s.keys[name].Recipient().String())
 	}

@@ -25,6 +25,7 @@ import (
 	"filippo.io/age/armor"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/node"
@@ -41,7 +42,7 @@ const firstStartSink = "strongroom.bootstrap.sink-1"
 func TestBootstrap(t *testing.T) {
 	holders := map[string]*age.X25519Identity{}
 	for _, name := range []string{"alice", "bob", "provisioner", "backup"} {
-		holder, err := age.GenerateX25519Identity()
+		holder, err := agekey.Generate()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,10 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -45,8 +44,8 @@ const sharesOnTheNode = `bootstrap {
 
 // The sandboxes, AppArmor and the TPM take part only in a real boot. One person has both shares here.
 func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
-	alice := must.Get(age.GenerateX25519Identity())
-	bob := must.Get(age.GenerateX25519Identity())
+	alice := must.Get(agekey.Generate())
+	bob := must.Get(agekey.Generate())
 	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
 		Blocks: []string{fmt.Sprintf(sharesOnTheNode, alice.Recipient(), bob.Recipient())}})
 	ctx := t.Context()

@@ -17,6 +17,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -186,7 +187,7 @@ func newSlotMachine(t *testing.T, dir string) *slotMachine {
 	access := newAccess(t, cable, lease)
 	tpm, err := qemu.NewTPM(t.TempDir())
 	must.NoError(t, err)
-	recipient, err := age.GenerateX25519Identity()
+	recipient, err := agekey.Generate()
 	must.NoError(t, err)
 	a := adminWith(t, access)
 	a.Wait = 4 * bootTimeout

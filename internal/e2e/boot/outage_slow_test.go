@@ -13,8 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -78,7 +77,7 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	recipient, err := age.GenerateX25519Identity()
+	recipient, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

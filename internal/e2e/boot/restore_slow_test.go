@@ -22,6 +22,7 @@ import (
 	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -150,7 +151,7 @@ func lostCluster(t *testing.T, c *vmcluster.Cluster, dir string) (archive string
 		must.NoError(t, err)
 	}
 
-	identity, err = age.GenerateX25519Identity()
+	identity, err = agekey.Generate()
 	must.NoError(t, err)
 	file, err := os.Create(filepath.Join(dir, "lost.snap.age"))
 	must.NoError(t, err)

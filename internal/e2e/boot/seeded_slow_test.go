@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/node"
@@ -47,7 +47,7 @@ func newSeededMachine(t testing.TB, dir string) *seededMachine {
 	t.Helper()
 	cable, lease := newSegment(t)
 	access := newAccess(t, cable, lease)
-	recipient := must.Get(age.GenerateX25519Identity()).Recipient()
+	recipient := must.Get(agekey.Generate()).Recipient()
 	m := &seededMachine{
 		config: qemu.Config{Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: qemu.NewUUID(),
 			TPM: must.Get(qemu.NewTPM(t.TempDir())), SecureBoot: enrolled(t, dir)},

@@ -19,6 +19,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -49,7 +50,7 @@ func newCluster(t *testing.T, programs, port string) *cluster {
 func newClusterOf(t *testing.T, programs, port string, nodes int) *cluster {
 	c := &cluster{World: world.New(t), t: t, nodes: map[int]*world.Node{}, port: port}
 	var err error
-	if c.key, err = age.GenerateX25519Identity(); err != nil {
+	if c.key, err = agekey.Generate(); err != nil {
 		t.Fatal(err)
 	}
 	image := c.NewImage(programs+"/hostcheck", servertest.Program(t), map[string]string{"api_port": port})

@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -71,7 +72,7 @@ func (w *group) existing() []*machine {
 
 // newGroup starts a cluster in which the first machines have an outdated image, and waits until all are voters.
 func newGroup(t *testing.T, size, outdated int) *group {
-	key, err := age.GenerateX25519Identity()
+	key, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,7 @@ package life
 import (
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
@@ -48,7 +47,7 @@ func (s *story) discardFailedChange() {
 	s.alice.gets(refused, up, "has failed")
 	s.alice.git("checkout", ".")
 
-	recipient := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	recipient := must.Get(agekey.Generate()).Recipient().String()
 	s.carol.edits(inventory, `recipients += \[`, `recipients = ["`+recipient+`"`)
 	s.carol.gets(hasSteps, "imagebuild up prod --dry-run", recipient)
 	s.carol.does(up, "applied the new node.hcl")

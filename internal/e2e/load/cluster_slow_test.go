@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
@@ -45,7 +46,7 @@ func newRoom(t testing.TB) *room {
 		return nil
 	}
 	return &room{World: world.New(t), t: t, ca: certtest.NewCA(t, certtest.Today()),
-		backupKey: must.Get(age.GenerateX25519Identity()), hostcheck: programs + "/hostcheck"}
+		backupKey: must.Get(agekey.Generate()), hostcheck: programs + "/hostcheck"}
 }
 
 const nodeConfig = `cluster { name = "prod" }

@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -114,7 +113,7 @@ func (s *keyScene) arm(points int, mishap func(*boot) error) (left int) {
 
 func (s *keyScene) useWrongIdentity() {
 	p := s.anybody()
-	p.key = must.Get(age.GenerateX25519Identity())
+	p.key = must.Get(agekey.Generate())
 	_ = p.does(s.t.Context(), "fetch with a wrong identity", person.fetch)
 	s.requireRefusal(p, "a wrong identity")
 }

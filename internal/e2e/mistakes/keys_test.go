@@ -11,8 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -62,7 +61,7 @@ func newKeyScene(t *testing.T, seed uint64, directory string, admin pki.Pair) *k
 	s.scene = newScene(t, s.model, told)
 	s.purpose = pick(random, keyshares.Rekey, keyshares.Rekey, keyshares.Rekey, keyshares.GenerateRoot)
 	for _, name := range []string{"alice", "bob", "carol", "dave"} {
-		s.people = append(s.people, person{keyScene: s, name: name, key: must.Get(age.GenerateX25519Identity()),
+		s.people = append(s.people, person{keyScene: s, name: name, key: must.Get(agekey.Generate()),
 			folder: keyshares.Folder(filepath.Join(directory, name)), session: s.Session(s.entries()), reading: func() {}})
 	}
 	s.model.change(func() {

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
@@ -134,7 +134,7 @@ func (s *site) newPerson(name string) *person {
 }
 
 func (p *person) withAgeKey() *person {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	p.key = key.Recipient().String()
 	p.write(p.name+"/key.txt", []byte(key.String()))
 	p.environment = append(p.environment, "STRONGROOM_IDENTITY="+p.name+"/key.txt")

@@ -11,6 +11,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -59,7 +60,7 @@ func (c *computer) edit(pattern, replacement string) {
 	c.write(inventory, after)
 }
 
-func newKey() *age.X25519Identity { return must.Get(age.GenerateX25519Identity()) }
+func newKey() *age.X25519Identity { return must.Get(agekey.Generate()) }
 
 func (s *story) emptyComputer(owner string, key *age.X25519Identity) *computer {
 	c := &computer{owner: owner, key: key, home: must.Get(os.MkdirTemp(s.dir, owner+"-"))}

@@ -13,8 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -87,7 +86,7 @@ func TestRecordData(t *testing.T) {
 	if *record == "" || binary == "" {
 		t.Fatal("set VAULT_BINARY, and -record DIRECTORY after -args")
 	}
-	identity, err := age.GenerateX25519Identity()
+	identity, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
@@ -42,7 +43,7 @@ const benchResponse = `"response":{"data":{"data":{"password":"hmac-sha256:%064x
 
 // writeTrail fills a folder with the pieces of three nodes that serve at the same time, and writes their key into it.
 func writeTrail(b *testing.B, folder string, size int64) {
-	identity := must.Get(age.GenerateX25519Identity())
+	identity := must.Get(agekey.Generate())
 	must.NoError(b, os.WriteFile(filepath.Join(folder, "key"), []byte(identity.String()), 0o600))
 	store := audittrail.In(snapshot.File{Directory: folder}, "prod")
 	const nodes = 3

@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/node/lineage"
@@ -95,7 +96,7 @@ type trail struct {
 }
 
 func newTrail(t testing.TB) *trail {
-	tr := &trail{t: t, store: &memory{name: "local"}, identity: must.Get(age.GenerateX25519Identity()), writers: map[string]*audittrail.Writer{}}
+	tr := &trail{t: t, store: &memory{name: "local"}, identity: must.Get(agekey.Generate()), writers: map[string]*audittrail.Writer{}}
 	tr.Search = Search{
 		Sources: []auditfetch.Source{tr.store}, Identities: []age.Identity{tr.identity},
 		Problem:       func(err error) { tr.problems = append(tr.problems, hints.Render(err)) },
@@ -299,7 +300,7 @@ func TestMissingPiecesAreProblemsUnlessTheyHaveExpired(t *testing.T) {
 func TestPiecesOfAFormerKeyNeedThatKey(t *testing.T) {
 	tr := threePieces(t)
 	former := tr.identity
-	tr.identity = must.Get(age.GenerateX25519Identity())
+	tr.identity = must.Get(agekey.Generate())
 	tr.seal("one", pair("d", second(30)))
 	tr.Identities = []age.Identity{tr.identity}
 	tr.expect("d")

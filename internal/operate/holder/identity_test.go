@@ -22,6 +22,7 @@ import (
 	"filippo.io/nistec"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -73,15 +74,17 @@ func TestEveryKindOfKeyOpensItsOwnShareOnly(t *testing.T) {
 	directory := t.TempDir()
 	must.NoError(t, os.Symlink(must.Get(os.Executable()), directory+"/age-plugin-token"))
 	t.Setenv("PATH", directory)
-	plain := must.Get(age.GenerateX25519Identity())
+	plain := must.Get(agekey.Generate())
 	hybrid := must.Get(age.GenerateHybridIdentity())
 	edwards := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	large := must.Get(rsa.GenerateKey(rand.Reader, 2048))
 	hardware := must.Get(ecdh.P256().GenerateKey(rand.Reader))
 	point := must.Get(nistec.NewP256Point().SetBytes(hardware.PublicKey().Bytes())).BytesCompressed()
+	//lint:ignore SA1019 Hardware tokens have P-256 keys.
+	classic := must.Get(tag.NewClassicRecipient(point))
 	line := func(key any) string { return string(ssh.MarshalAuthorizedKey(must.Get(ssh.NewPublicKey(key)))) }
 	encoded := func(block *pem.Block, err error) string { return string(pem.EncodeToMemory(must.Get(block, err))) }
-	foreign := must.Get(keyshares.Envelope{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Encrypt([]byte("other")))
+	foreign := must.Get(keyshares.Envelope{Recipient: must.Get(agekey.Generate()).Recipient().String()}.Encrypt([]byte("other")))
 
 	for name, pair := range map[string][2]string{
 		"age, saved on Windows": {"\ufeff" + plain.Recipient().String() + "\r\n", "\ufeff# a comment\r\n" + plain.String() + " \r\n"},
@@ -89,7 +92,7 @@ func TestEveryKindOfKeyOpensItsOwnShareOnly(t *testing.T) {
 		"post-quantum":          {hybrid.Recipient().String(), hybrid.String()},
 		"RSA":                   {line(large.Public()), encoded(ssh.MarshalPrivateKey(large, ""))},
 		"SSH with a passphrase": {line(edwards.Public()), encoded(ssh.MarshalPrivateKeyWithPassphrase(edwards, "", []byte("sesame")))},
-		"hardware":              {must.Get(tag.NewClassicRecipient(point)).String(), plugin.EncodeIdentity("token", hardware.Bytes())},
+		"hardware":              {classic.String(), plugin.EncodeIdentity("token", hardware.Bytes())},
 	} {
 		t.Run(name, func(t *testing.T) {
 			owner := must.Get(ParseHolder("alice=" + file(t, pair[0])))
@@ -104,7 +107,7 @@ func TestEveryKindOfKeyOpensItsOwnShareOnly(t *testing.T) {
 }
 
 func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	check := func(err error, want string) {
 		t.Helper()
 		if err == nil || !strings.Contains(hints.Render(err), want) || strings.Contains(hints.Render(err), key.String()[20:40]) {
@@ -123,7 +126,7 @@ func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
 	for argument, want := range map[string]string{
 		key.String(): "no valid name", "alice=" + key.String(): "this is the private key",
 		"alice=" + file(t, key.String()): "this is the private key", "alice=missing.pub": "no such file",
-		"alice=" + file(t, key.Recipient().String()+"\n"+must.Get(age.GenerateX25519Identity()).Recipient().String()): "contains 2 keys",
+		"alice=" + file(t, key.Recipient().String()+"\n"+must.Get(agekey.Generate()).Recipient().String()): "contains 2 keys",
 	} {
 		_, err := ParseHolder(argument)
 		check(err, want)
@@ -131,7 +134,7 @@ func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
 }
 
 func TestMistypedPassphraseIsAskedForThreeTimes(t *testing.T) {
-	plain := must.Get(age.GenerateX25519Identity())
+	plain := must.Get(agekey.Generate())
 	edwards := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	locked := must.Get(ssh.MarshalPrivateKeyWithPassphrase(edwards, "", []byte("sesame")))
 	for public, private := range map[string]string{

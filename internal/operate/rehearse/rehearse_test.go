@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -119,7 +120,7 @@ func backedUp(t *testing.T, product, seal string, fill ...func(*api.Client)) bac
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b.identity, err = age.GenerateX25519Identity(); err != nil {
+	if b.identity, err = agekey.Generate(); err != nil {
 		t.Fatal(err)
 	}
 	var sealed bytes.Buffer
@@ -222,7 +223,7 @@ func TestRealVault(t *testing.T) {
 
 func stranger(t *testing.T) age.Identity {
 	t.Helper()
-	id, err := age.GenerateX25519Identity()
+	id, err := agekey.Generate()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -62,7 +63,7 @@ func newWorld(t testing.TB, variable string) *world {
 	cert, key := ca.Issue(certtest.Today(), clusterName)
 	w.trust.RootCAs.AppendCertsFromPEM(ca.PEM)
 	var err error
-	w.identity, err = age.GenerateX25519Identity()
+	w.identity, err = agekey.Generate()
 	must.NoError(t, err)
 	for name, content := range map[string][]byte{"ca.pem": ca.PEM, "tls.crt": cert, "tls.key": key, "key.txt": []byte(w.identity.String() + "\n")} {
 		must.NoError(t, os.WriteFile(filepath.Join(w.dir, name), content, 0o600))

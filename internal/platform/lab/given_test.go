@@ -6,8 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -34,7 +33,7 @@ func bakeOutput(t *testing.T, change func(*image.Result)) string {
 
 func TestDirectoryOfAGivenImage(t *testing.T) {
 	home := clusterdir.Directory(t.TempDir())
-	write(t, home, "key", []byte(must.Get(age.GenerateX25519Identity()).String()))
+	write(t, home, "key", []byte(must.Get(agekey.Generate()).String()))
 	dir := clusterdir.Directory(home.Path("image-lab"))
 	output := bakeOutput(t, func(*image.Result) {})
 	given := must.Get(OpenImage(output))

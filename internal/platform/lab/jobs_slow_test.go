@@ -8,8 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
@@ -65,7 +64,7 @@ func TestJobsHaveLoginsOfTheirOwn(t *testing.T) {
 }
 
 func (j jobs) makeKey(private, public string) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	must.NoError(j.t, os.WriteFile(filepath.Join(j.home, private), []byte(key.String()+"\n"), 0o600))
 	must.NoError(j.t, os.WriteFile(filepath.Join(j.home, "try/keys", public+".pub"), []byte(key.Recipient().String()+"\n"), 0o644))
 }

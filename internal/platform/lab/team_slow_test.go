@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -94,7 +93,7 @@ func (p *team) requireHealth() {
 
 // makeAgeKey gives a person a new workstation, and alice its public key.
 func (p *team) makeAgeKey(name string) {
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	file := filepath.Join(p.home, homeOf(name), identityFile)
 	must.NoError(p.t, os.RemoveAll(filepath.Dir(file)))
 	must.NoError(p.t, os.MkdirAll(filepath.Dir(file), 0o700))

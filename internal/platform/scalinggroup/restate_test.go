@@ -5,8 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -14,7 +13,7 @@ import (
 
 func TestStatedListsFollowTheKeys(t *testing.T) {
 	dir := clusterdir.Directory(t.TempDir())
-	newKey := func() string { return must.Get(age.GenerateX25519Identity()).Recipient().String() }
+	newKey := func() string { return must.Get(agekey.Generate()).Recipient().String() }
 	backup := keys.Recipients{Present: newKey(), Retired: []string{newKey()}}
 	const root = "module \"vault\" {\n  backup_recipients = [\"own\", %q] # kept\n  operator_revoked = [%s]\n}\n"
 	must.NoError(t, writeFile(dir, RootFile, fmt.Appendf(nil, root, backup.Retired[0], "")))

@@ -11,6 +11,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -24,8 +25,8 @@ import (
 
 // personalKeys are those of the holders. alice is also the admin.
 var personalKeys = map[string]*age.X25519Identity{
-	"alice": must.Get(age.GenerateX25519Identity()),
-	"bob":   must.Get(age.GenerateX25519Identity()),
+	"alice": must.Get(agekey.Generate()),
+	"bob":   must.Get(agekey.Generate()),
 }
 
 func publicKey(name string) string { return personalKeys[name].Recipient().String() }

@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -28,7 +27,7 @@ type group struct {
 
 func TestOnlyACloudRenewsShortLivedCAsAtOnce(t *testing.T) {
 	dir := clusterdir.Directory(t.TempDir())
-	key := must.Get(age.GenerateX25519Identity())
+	key := must.Get(agekey.Generate())
 	identity := filepath.Join(t.TempDir(), "identity.txt")
 	must.NoError(t, os.WriteFile(identity, []byte(key.String()), 0o600))
 	set := must.Get(keys.Make("prod", []keys.Person{{Name: "alice", Role: operator.Admin, Key: key.Recipient().String()}}, nil))

@@ -6,8 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
@@ -95,7 +94,7 @@ func TestChangedSecretIsNoticedAndNeitherShownNorStored(t *testing.T) {
 }
 
 func TestEveryRecipientIsShownInFull(t *testing.T) {
-	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	key := must.Get(agekey.Generate()).Recipient().String()
 	for _, config := range []string{
 		`snapshot { recipients = ["KEY"] }`,
 		`recovery { recipients = ["KEY"] }`,
@@ -140,7 +139,7 @@ func BenchmarkFlatten(b *testing.B) {
 
 func TestCloudShowsTheKeysThatUpPassesToTerraform(t *testing.T) {
 	dir := clusterdir.Directory(surface.Directory(t, "cbeeee6f/directories/aws"))
-	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	key := must.Get(agekey.Generate()).Recipient().String()
 	for name, content := range map[string]string{
 		"main.tf":                  "module \"vault\" {\nbackup_recipients = concat(var.up.backup_recipients, [\"further\"])\nkey_holders = var.up.key_holders\n}",
 		clusterdir.BackupPublicKey: key,

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -55,7 +56,7 @@ func Start(t testing.TB, site *operatortest.Site, name string) *Node {
 	must.NoError(t, err)
 	n := &Node{Outbox: t.TempDir(), calls: map[string]int{}}
 	n.writer = audittrail.Writer{Key: key, Cluster: Cluster, Node: name, NodeID: name,
-		Recipients: []age.Recipient{must.Get(age.GenerateX25519Identity()).Recipient()}}
+		Recipients: []age.Recipient{must.Get(agekey.Generate()).Recipient()}}
 	handlers := backupapi.AuditLog{
 		Outbox:  n,
 		Cluster: func() (string, error) { return Cluster, nil },

@@ -9,13 +9,16 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// These are instructions of time.now, in Go's runtime/time_linux_amd64.s.
-const (
-	// loadSeconds follows the calls of the kernel.
-	loadSeconds = "\x48\x8b\x44\x24\x10" // mov rax, [rsp+16]
-	// withoutVDSO is a branch that no present kernel takes. It ends with a jump to loadSeconds, whose distance follows.
-	withoutVDSO = "\x48\xc7\xc0\xe4\x00\x00\x00\x0f\x05\xbf\x01\x00\x00\x00\x48\x8d\x34\x24\x48\xc7\xc0\xe4\x00\x00\x00\x0f\x05\xeb"
-)
+// loadSeconds follows the calls of the kernel in time.now, in Go's runtime/time_linux_amd64.s.
+const loadSeconds = "\x48\x8b\x44\x24\x10" // mov rax, [rsp+16]
+
+// withoutVDSO are the encodings of a branch there that no present kernel takes. It ends with a jump to loadSeconds, whose
+// distance follows.
+var withoutVDSO = []string{
+	"\xb8\xe4\x00\x00\x00\x0f\x05\xbf\x01\x00\x00\x00\x48\x8d\x34\x24\xb8\xe4\x00\x00\x00\x0f\x05\xeb",
+	// Before Go 1.27, as in the server's releases:
+	"\x48\xc7\xc0\xe4\x00\x00\x00\x0f\x05\xbf\x01\x00\x00\x00\x48\x8d\x34\x24\x48\xc7\xc0\xe4\x00\x00\x00\x0f\x05\xeb",
+}
 
 // loadShiftedSeconds takes the place of withoutVDSO. It runs on the system's stack, where no signal handler writes.
 const loadShiftedSeconds = "" +
@@ -29,7 +32,13 @@ const loadShiftedSeconds = "" +
 func Copy(t testing.TB, program, target string) {
 	t.Helper()
 	code := must.Get(os.ReadFile(program))
-	spare, load := findClock(code)
+	var spare []int
+	var load int
+	for _, branch := range withoutVDSO {
+		if spare, load = findClock(code, branch); len(spare) > 0 {
+			break
+		}
+	}
 	if len(spare) != 1 {
 		t.Fatalf("%s has Go's time.now for linux/amd64 %d times, want once: compare the package clocktest with its runtime", program, len(spare))
 	}
@@ -39,15 +48,15 @@ func Copy(t testing.TB, program, target string) {
 	must.NoError(t, atomicfile.WriteFile(target, code, 0o755))
 }
 
-// findClock returns the positions of withoutVDSO, and that of the last one's loadSeconds.
-func findClock(code []byte) (spare []int, load int) {
+// findClock returns the positions of a branch, and that of the last one's loadSeconds.
+func findClock(code []byte, branch string) (spare []int, load int) {
 	for at := 0; ; {
-		distance := bytes.Index(code[at:], []byte(withoutVDSO))
+		distance := bytes.Index(code[at:], []byte(branch))
 		if distance < 0 {
 			return spare, load
 		}
 		start := at + distance
-		at = start + len(withoutVDSO) + 1
+		at = start + len(branch) + 1
 		if target := at + int(int8(code[at-1])); bytes.HasPrefix(code[target:], []byte(loadSeconds)) {
 			spare = append(spare, start)
 			load = target

@@ -3,8 +3,7 @@ package platformtest
 import (
 	"maps"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -24,5 +23,5 @@ func AddPublicKeys(files map[string][]byte) {
 
 // NewPublicKey returns the public half of a new age key.
 func NewPublicKey() []byte {
-	return []byte(must.Get(age.GenerateX25519Identity()).Recipient().String())
+	return []byte(must.Get(agekey.Generate()).Recipient().String())
 }

@@ -8,8 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -33,7 +32,7 @@ func TestRecoveryEvidenceCountsOnlyWhatOutlivesTheNodes(t *testing.T) {
 	must.NoError(t, snapshot.WriteResult(result, snapshot.Result{Sinks: sinks}))
 	for i, owner := range []string{"carol", "bob", "alice", "alice"} {
 		e := keyshares.Envelope{Cluster: "prod", Node: "a", Kind: keyshares.UnsealKey, What: "share " + owner, Threshold: 2,
-			Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}
+			Recipient: must.Get(agekey.Generate()).Recipient().String()}
 		c := keyshares.CopyOf(must.Get(e.Encrypt([]byte(owner))), keyshares.Proof{})
 		c.Proven = day(i)
 		must.NoError(t, keyshares.Deposits(root).Put(c))

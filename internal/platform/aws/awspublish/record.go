@@ -23,12 +23,12 @@ import (
 func recordInto(calls *publish.Calls) []func(*middleware.Stack) error {
 	r := &recorder{calls: calls}
 	return []func(*middleware.Stack) error{func(stack *middleware.Stack) error {
-		return stack.Initialize.Insert(middleware.InitializeMiddlewareFunc("StrongroomDryRun",
+		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("StrongroomDryRun",
 			func(ctx context.Context, in middleware.InitializeInput, _ middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
 				service, action := awsmiddleware.GetServiceID(ctx), awsmiddleware.GetOperationName(ctx)
 				result, err := r.respond(service, action, in.Parameters)
 				return middleware.InitializeOutput{Result: result}, middleware.Metadata{}, err
-			}), (*awsmiddleware.RegisterServiceMetadata)(nil).ID(), middleware.After)
+			}), middleware.Before)
 	}}
 }
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"filippo.io/age"
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -41,7 +41,7 @@ func (s *standalone) fillDisks(ctx context.Context) (string, error) {
 
 // backUp stores an archive and its key with the trainee's files, and returns the archive's name.
 func (s *standalone) backUp(ctx context.Context) (archive string, err error) {
-	key, err := age.GenerateX25519Identity()
+	key, err := agekey.Generate()
 	if err != nil {
 		return "", err
 	}

@@ -4,8 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -21,7 +20,7 @@ func (s *standalone) handOverShare(ctx context.Context, keys clusterKeys) error 
 	if err != nil {
 		return err
 	}
-	key, err := age.GenerateX25519Identity()
+	key, err := agekey.Generate()
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
@@ -43,7 +42,7 @@ func practiseAsHolders(t *testing.T, page map[string][]step, programs string) {
 	s.provide()
 	sh := s.stage("new-ca", programs, server) // That drill breaks nothing, and provides an operator's files.
 	for _, name := range []string{"alice", "bob", "carol", "dave"} {
-		key := must.Get(age.GenerateX25519Identity())
+		key := must.Get(agekey.Generate())
 		sh.follow(step{commands: fmt.Sprintf("echo %[2]s > %[1]s.key; echo %[3]s > %[1]s.pub", name, key, key.Recipient())})
 	}
 	sh.follow(step{prints: []string{"only the new shares are valid"}, commands: `

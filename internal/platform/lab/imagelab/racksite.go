@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -155,7 +155,7 @@ func (t *Transit) sinkToken(ctx context.Context) ([]byte, error) {
 func (s *RackSite) Close() error { return s.transit.Close() }
 
 func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *Transit) ([]byte, error) {
-	holder, err := age.GenerateX25519Identity() // Nobody needs the recovery key of a lab.
+	holder, err := agekey.Generate() // Nobody needs the recovery key of a lab.
 	if err != nil {
 		return nil, err
 	}
