@@ -221,7 +221,9 @@ func names(title, description, expression, color, none, noneColor string) *stat.
 
 func lines(title, description string, width uint32, unit string, q *prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return timeseries.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(width).Height(8).
-		Unit(unit).Min(0).LineWidth(2).WithTarget(q)
+		Unit(unit).Min(0).LineWidth(2).WithTarget(q).
+		Legend(common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeList).Placement(common.LegendPlacementBottom)).
+		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeSingle).Sort(common.SortOrderNone))
 }
 
 func stacked(title, description string, width uint32, q *prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
@@ -235,6 +237,7 @@ func stacked(title, description string, width uint32, q *prometheus.DataqueryBui
 
 func listing(title, description string, width uint32, expression string) *table.PanelBuilder {
 	return table.NewPanelBuilder().Title(title).Description(description).Datasource(source).Span(width).Height(8).
+		Footer(common.NewTableFooterOptionsBuilder().Reducer([]string{})). // The library's default is null, which it refuses to read.
 		WithTarget(instant(named(expression, "{{node}}")).Format(prometheus.PromQueryFormatTable)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
 			"excludeByName": map[string]bool{"Time": true, "Value": true, "instance": true},

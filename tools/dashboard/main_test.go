@@ -47,13 +47,18 @@ func TestDashboard(t *testing.T) {
 	}
 	plugins.RegisterDefaultPlugins()
 	var d dashboard.Dashboard
-	if err := d.UnmarshalJSONStrict(text); err != nil {
+	// The library returns an empty list of errors in the place of nil.
+	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(text); err != nil && err.Error() != "" {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(text, &d); err != nil { // That list has also kept it from decoding the panels.
 		t.Fatal(err)
 	}
 	if err := d.Validate(); err != nil {
 		t.Error(err)
 	}
-	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(bytes.Replace(text, []byte(`"gridPos"`), []byte(`"gridPosition"`), 1)); err == nil {
+	mutated := bytes.Replace(text, []byte(`"gridPos"`), []byte(`"gridPosition"`), 1)
+	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(mutated); err == nil || !strings.Contains(err.Error(), "gridPosition") {
 		t.Error("a mutated dashboard is what Grafana's types know")
 	}
 	ids, covered := map[uint32]bool{}, map[[2]uint32]string{}
