@@ -120,7 +120,12 @@ func sendCAs(ctx context.Context, dir clusterdir.Directory, runner nodeops.Runne
 		if err := reload(ctx, runner, n, credential.Values{operatorCAs.credential: both}); err != nil {
 			return err
 		}
-		n.UseNewestCertificate()
+		fresh, done, err := n.WithNewestCertificate(ctx)
+		if err != nil {
+			return err
+		}
+		defer done()
+		n.Node = fresh
 	}
 	return reload(ctx, runner, n, values)
 }

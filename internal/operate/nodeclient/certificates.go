@@ -2,6 +2,7 @@ package nodeclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -100,10 +101,22 @@ func (n *Node) EarlierCertificate() *x509.Certificate {
 	return n.session.certificateFor(n.Address).Leaf
 }
 
-// UseNewestCertificate is for a node that has just got the new CA.
-func (n *Node) UseNewestCertificate() {
-	n.session.choices.Delete(n.Address)
-	n.http.CloseIdleConnections()
+// newestTries allows for connections that break while the node takes its new CA, and so look like a refusal.
+const newestTries = 3
+
+// WithNewestCertificate is [Node.Afresh] for a node that has just got the new CA. A connection that is still in use would keep
+// the earlier certificate.
+func (n *Node) WithNewestCertificate(ctx context.Context) (fresh *Node, done func(), err error) {
+	for range newestTries {
+		n.session.choices.Delete(n.Address)
+		fresh, done = n.Afresh()
+		_, err = fresh.Hello(ctx)
+		if err == nil && fresh.EarlierCertificate() == nil {
+			return fresh, done, nil
+		}
+		done()
+	}
+	return nil, nil, cmp.Or(err, errors.New("the node does not accept the certificate of the new CA"))
 }
 
 // Presented returns the certificates of the node's last handshake, even if either side has refused the other.
