@@ -154,7 +154,10 @@ func (s *story) findNothingToDo() {
 
 func (s *story) reconfigure() {
 	s.alice.edits(inventory, `api_clients += \[`, `api_clients = ["192.0.2.0/24", `)
-	s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl", `+ firewall.api_clients[] = "192.0.2.0/24"`, `snapshot.recipients[] = "age1`)
+	plan := s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl", `+ firewall.api_clients[] = "192.0.2.0/24"`)
+	if strings.Contains(plan, "snapshot.recipients") {
+		s.t.Error("the plan lists keys that have not changed")
+	}
 	s.alice.does(up, "applied the new node.hcl", "serves with 3 of 3 nodes")
 	// bob's copy would undo the change.
 	s.bob.gets(refused, up, "is outdated")
