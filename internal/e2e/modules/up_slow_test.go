@@ -150,7 +150,9 @@ func (a *account) tearDown(first, second workstation.Computer) {
 
 	// moto refuses to change the Object Lock configuration of a bucket with objects, which S3 allows.
 	first.Expect(0, "cd vault-prod; terraform state rm module.vault.aws_s3_bucket_object_lock_configuration.backup")
-	first.Expect(0, destroy+" --delete-backups --yes --cluster vault-prod", "after 30 days", "The bucket of Terraform's state", "!The seal's key:")
+	// The store's client does not reach moto.
+	first.Expect(1, destroy+" --delete-backups --yes --cluster vault-prod", "its audit log cannot be copied")
+	first.Expect(0, destroy+" --delete-backups --no-backup --yes --cluster vault-prod", "after 30 days", "The bucket of Terraform's state", "!The seal's key:")
 	buckets := must.Get(a.s3.ListBuckets(ctx, nil)).Buckets
 	left := must.Get(secrets.ListSecrets(ctx, nil)).SecretList
 	if len(buckets) != 1 || len(left) > 0 || ownImages() != 2 {
