@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
@@ -222,7 +221,7 @@ func (u *up) sendConfig(ctx context.Context, n clusterdir.Node, move nodeops.Mov
 	if err != nil {
 		return err
 	}
-	if err := u.runner().Readdress(ctx, move, n.Status.Image.FeatureLevel, content); err != nil {
+	if err := u.runner().Readdress(ctx, move, content); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
 	return nil
@@ -266,9 +265,6 @@ func (u *up) reuniteStep() clusterdir.Step {
 		}
 		members := clusterdir.Clients(v.Select(v.MayBeMember))
 		err = u.retryWhileBusy(ctx, func() error { return u.runner().Reunite(ctx, members, v.Recoveries) })
-		if hasCode(err, operator.Unknown) {
-			return hints.With(err, "a node of 0.5.0 cannot stop its server, so restart the active node, and leave it sealed")
-		}
 		if err != nil {
 			return err
 		}

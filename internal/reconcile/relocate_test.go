@@ -36,11 +36,8 @@ func (s movableNodes) Reseed(*clusterdir.Run, []clusterdir.Placement) (clusterdi
 // relocationOf returns that of a node in a stage. The node's address is its name, also once it has arrived.
 func relocationOf(n clusterdir.Node, stage string) clusterdir.Relocation {
 	m := clusterdir.Relocation{Node: n, Placement: clusterdir.Placement{Name: n.Name, Address: n.Name, IsStatic: true, Earlier: []string{"old"}}}
-	if n.Answers() && stage != "old-image" {
-		n.Status.Image.FeatureLevel = feature.Current
-	}
 	switch stage {
-	case "waits", "old-image", "obstructed":
+	case "waits", "obstructed":
 		m.Address = "new"
 		m.IsObstructed = stage == "obstructed"
 	case "configured", "known":
@@ -54,6 +51,7 @@ func TestRelocationStopsNoMoreThanItMust(t *testing.T) {
 	const serving, down = "active standby standby", "sealed sealed sealed"
 	for name, c := range map[string]struct {
 		servers, stages, want string
+		oldNode               string
 		isRack, isStale       bool
 	}{
 		"one of three":            {servers: serving, stages: "- waits -", want: "Take STOP:b Let:b Record Wait"},
@@ -69,7 +67,10 @@ func TestRelocationStopsNoMoreThanItMust(t *testing.T) {
 		"a rack prepares others":  {servers: "sealed sealed silent", stages: "arrived configured arrived", isRack: true, want: "STOP:a no seed"},
 		"another member is down":  {servers: "active standby silent", stages: "- waits -", want: "no answer from c"},
 		"the address is taken":    {servers: serving, stages: "- obstructed waits", want: "b cannot get the address"},
-		"the image is too old":    {servers: serving, stages: "- old-image -", want: "too old"},
+		"the image is too old":    {servers: serving, stages: "- waits -", oldNode: "b", want: "too old"},
+		"an old node has moved":   {servers: down, stages: "arrived arrived arrived", oldNode: "b", want: "too old"},
+		"an old node stays":       {servers: serving, stages: "- waits waits", oldNode: "a", want: "too old"},
+		"an old node is settled":  {servers: serving, stages: "known known known", oldNode: "a", want: "Record"},
 		"the copy is outdated":    {servers: serving, stages: "- waits -", isStale: true, want: "outdated"},
 	} {
 		u := newUp(t, "alice")
@@ -77,6 +78,9 @@ func TestRelocationStopsNoMoreThanItMust(t *testing.T) {
 		v := viewOf(strings.Fields(c.servers)...)
 		for i, stage := range strings.Fields(c.stages) {
 			v.Location.Machines = append(v.Location.Machines, clusterdir.Placement{Name: v.Nodes[i].Name})
+			if v.Nodes[i].Answers() && v.Nodes[i].Name != c.oldNode {
+				v.Nodes[i].Status.Image.FeatureLevel = feature.Current
+			}
 			if stage != "-" {
 				v.Relocations = append(v.Relocations, relocationOf(v.Nodes[i], stage))
 			}

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -55,7 +54,7 @@ func (r Runner) RebootInto(ctx context.Context, m Move) error {
 
 // Readdress gives a node the node.hcl for its new address, and leaves its server stopped. The node returns to its previous
 // file and address unless this client reaches it at the new one.
-func (r Runner) Readdress(ctx context.Context, m Move, level feature.Level, content []byte) error {
+func (r Runner) Readdress(ctx context.Context, m Move, content []byte) error {
 	v, err := m.step(ctx)
 	if err != nil {
 		return err
@@ -63,10 +62,6 @@ func (r Runner) Readdress(ctx context.Context, m Move, level feature.Level, cont
 	p := messages.ReloadParameters{StopParameters: v.Stop, Content: content}
 	if p.Vouchers, err = vouchers(v.Member, content); err != nil {
 		return err
-	}
-	if !level.Has(feature.SafeDefaults) { // Such a node changes no interface, and restarts its server.
-		p.NoProof = true
-		return r.ask(ctx, v.Member, operator.Reload, p).Err
 	}
 	p.Confirm = true
 	p.Move = rand.Text()

@@ -66,7 +66,7 @@ func RelocationOf(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Rel
 		c.Refusal = errors.Join(c.Refusal, checkRelocation(r, v, m))
 	}
 	c.KeepsQuorum = othersAreQuorum(v, c.Unsettled())
-	c.Refusal = errors.Join(c.Refusal, c.checkOthersAnswer(v))
+	c.Refusal = errors.Join(c.Refusal, c.checkLevels(r, v), c.checkOthersAnswer(v))
 	return c
 }
 
@@ -81,7 +81,6 @@ func othersAreQuorum(v clusterdir.View, moving []clusterdir.Relocation) bool {
 }
 
 func checkRelocation(r *clusterdir.Run, v clusterdir.View, m clusterdir.Relocation) error {
-	changesInterfaces := m.IsStatic && m.Node.Answers() && !m.HasArrived()
 	switch {
 	case m.IsObstructed:
 		// A server at the address of one of its own peers would count its vote twice.
@@ -89,11 +88,21 @@ func checkRelocation(r *clusterdir.Run, v clusterdir.View, m clusterdir.Relocati
 			"correct its address and its mac; to hand an address on, first move its machine to a free one")
 	case !m.Node.Answers() && v.IsLeftOutAt(m.Earlier...):
 		return v.LeftOut(r.Dir, m.Name)
-	case changesInterfaces && !m.Node.Status.Image.FeatureLevel.Has(feature.SafeDefaults):
-		return hints.With(fmt.Errorf("the image of %s is too old to change its address", m.Name),
-			"write the address "+m.Origin()+" again, upgrade the nodes with "+r.Dir.Command("up")+", and then change it")
 	}
 	return nil
+}
+
+// checkLevels includes the nodes that keep their addresses, because a move may have to stop their servers.
+func (c Relocation) checkLevels(r *clusterdir.Run, v clusterdir.View) error {
+	old := v.Select(func(n clusterdir.Node) bool {
+		return n.Answers() && !n.Status.Image.FeatureLevel.Has(feature.SafeDefaults)
+	})
+	if len(old) == 0 || len(c.Unsettled()) == 0 {
+		return nil
+	}
+	return hints.With(fmt.Errorf("the image of %s is too old for a change of addresses", clusterdir.List(old)),
+		"return to the old addresses, upgrade the nodes with "+r.Dir.Command("up", "--update")+", and then change them; "+
+			"if the old addresses are lost, restore a backup: see imagebuild help restore")
 }
 
 // checkOthersAnswer keeps a move from stopping a cluster whose servers could not all be restarted afterwards.
