@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/sign"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -23,7 +21,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
-	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
@@ -172,15 +169,7 @@ func (p *preparer) findOutsideFiles(inv *inventory.Inventory) {
 	if !p.run.AsStranger {
 		return
 	}
-	entries := slices.Clone(inv.Credentials)
-	for _, m := range inv.Machines {
-		entries = append(entries, m.Credentials...)
-	}
-	_, paths, _ := seed.LocateCredentials(entries) // The seeds report it.
-	paths = slices.Concat(paths, entries, []string{inv.SeedKey})
-	written, _ := text.ReadFile(inv.Path) // The platform has read it.
-	isPortable := func(path string) bool { return !filepath.IsAbs(path) || !strings.Contains(string(written), path+`"`) }
-	outside := slices.Concat(slices.DeleteFunc(paths, isPortable), bake.OutsideFiles(p.run.Dir))
+	outside := slices.Concat(inv.OutsideFiles(), bake.OutsideFiles(p.run.Dir))
 	if len(outside) == 0 {
 		return
 	}

@@ -1,12 +1,9 @@
 package bake
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"path/filepath"
 	"runtime"
 	"slices"
 
@@ -43,14 +40,7 @@ func OutsideFiles(dir clusterdir.Directory) []string {
 	if err != nil { // KeptImage reports it.
 		return nil
 	}
-	var outside []string
-	for _, path := range c.named {
-		isSpeltOut := func(content []byte) bool { return bytes.Contains(content, []byte(`"`+path+`"`)) }
-		if filepath.IsAbs(path) && slices.ContainsFunc(slices.Collect(maps.Values(c.files)), isSpeltOut) {
-			outside = append(outside, path)
-		}
-	}
-	return outside
+	return slices.DeleteFunc(c.named, func(path string) bool { return !slices.Contains(c.absolute, path) })
 }
 
 func (b *baker) needsBake(kept *images.Listing) bool {

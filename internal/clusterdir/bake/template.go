@@ -39,6 +39,7 @@ type template struct {
 	definitions map[string]hclsyntax.Expression
 	scope       *hcl.EvalContext
 	budget      hcldepth.Budget
+	absolute    []string // the paths that do not begin in the directory
 }
 
 func readTemplate(dir clusterdir.Directory) (*template, error) {
@@ -176,7 +177,11 @@ func (t *template) readText(name string) (string, error) {
 
 // locate returns the path of a file that an attribute names. Packer runs in the cluster's directory.
 func (t *template) locate(name string) string {
-	if name == "" || filepath.IsAbs(name) {
+	if name == "" {
+		return ""
+	}
+	if filepath.IsAbs(name) {
+		t.absolute = append(t.absolute, name)
 		return name
 	}
 	return t.dir.Path(name)

@@ -98,6 +98,6 @@ func readPool(path string) (*x509.CertPool, error) {
 
 // CheckPassword reports whether the text is a reference to a password. Its error does not repeat the text.
 func CheckPassword(text string) error {
-	_, err := formats(".")["password"]("password", text)
+	_, err := new(Inventory).formats()["password"]("password", text)
 	return err
 }

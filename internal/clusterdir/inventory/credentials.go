@@ -3,6 +3,7 @@ package inventory
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,9 @@ func (inv *Inventory) SeedFiles(m *Machine) (map[string][]byte, error) {
 	files[seed.Config] = m.NodeHCL
 	return files, nil
 }
+
+// OutsideFiles returns the seed key and the credentials that the file names by an absolute path.
+func (inv *Inventory) OutsideFiles() []string { return slices.Sorted(slices.Values(inv.outside)) }
 
 func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
 	files := map[string][]byte{}

@@ -22,8 +22,8 @@ var (
 	isVariable    = regexp.MustCompile(`^[A-Za-z_]\w*$`).MatchString
 )
 
-// formats returns the formats of the keys. dir is the directory that relative paths begin in.
-func formats(dir string) map[string]hclfile.Format {
+// formats returns the formats of the keys. Relative paths begin in the directory of the file.
+func (inv *Inventory) formats() map[string]hclfile.Format {
 	path := func(text string) (string, error) {
 		switch {
 		case text == "" || strings.Contains(text, "\n"):
@@ -31,7 +31,13 @@ func formats(dir string) map[string]hclfile.Format {
 		case filepath.IsAbs(text):
 			return text, nil
 		}
-		return filepath.Join(dir, text), nil
+		return filepath.Join(filepath.Dir(inv.Path), text), nil
+	}
+	seedPath := func(text string) (string, error) {
+		if filepath.IsAbs(text) {
+			inv.outside = append(inv.outside, text)
+		}
+		return path(text)
 	}
 	all := map[string]func(string) (string, error){
 		"path": path, "mac": mac, "host": ParseHost, "address": nodeAddress, "gateway": gateway, "network": network,
@@ -45,14 +51,14 @@ func formats(dir string) map[string]hclfile.Format {
 			if sign.IsTransit(text) {
 				return text, sign.CheckTransit(text)
 			}
-			return path(strings.TrimPrefix(text, "file:"))
+			return seedPath(strings.TrimPrefix(text, "file:"))
 		},
 		"credential": func(text string) (string, error) {
 			if name, file, named := strings.Cut(text, "="); named && !strings.ContainsAny(name, `/\`) {
-				file, err := path(file)
+				file, err := seedPath(file)
 				return name + "=" + file, err
 			}
-			return path(text)
+			return seedPath(text)
 		},
 		"password": func(text string) (string, error) {
 			switch kind, name, _ := strings.Cut(text, ":"); {

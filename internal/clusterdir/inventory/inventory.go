@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -40,8 +39,9 @@ type Inventory struct {
 	// Adjust then changes each node.hcl before [Inventory.Check] checks it. It may be nil.
 	Adjust func(nodeHCL []byte) []byte
 
-	Path string // of the file
-	file *hclfile.Block
+	Path    string // of the file
+	file    *hclfile.Block
+	outside []string
 }
 
 // BootServer has the settings of the servers that "imagebuild rack" runs.
@@ -95,10 +95,10 @@ func Load(path string) (*Inventory, error) {
 
 // Parse is [Load] for the content of the file at path. It reads no other file.
 func Parse(path string, content []byte) (*Inventory, error) {
-	inv := &Inventory{}
-	schema := hclfile.SchemaOf(reflect.TypeFor[Inventory](), hclfile.Vocabulary{Formats: formats(filepath.Dir(path))})
+	inv := &Inventory{Path: path}
+	schema := hclfile.SchemaOf(reflect.TypeFor[Inventory](), hclfile.Vocabulary{Formats: inv.formats()})
 	file := hclfile.Decode(path, content, schema, inv)
-	inv.Path, inv.file = path, file
+	inv.file = file
 	if !file.Valid() {
 		return nil, file.Err()
 	}

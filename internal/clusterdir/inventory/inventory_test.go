@@ -153,3 +153,21 @@ func BenchmarkFiveHundredMachines(b *testing.B) {
 		}
 	}
 }
+
+func TestSeedsNeedOutsideFilesOnlyForAbsolutePaths(t *testing.T) {
+	for written, want := range map[string]string{
+		`credentials = ["strongroom.seal.ca=keys/seal.pem", "keys/credentials"]`: "",
+		`credentials = ["strongroom.seal.ca=/srv/seal.pem", "/srv/credentials"]`: "/srv/credentials /srv/seal.pem",
+		`credentials = ["strongroom.seal.ca=/srv/caf\u00e9.pem"]`:                "/srv/café.pem",
+		`# credentials = ["/site/seed.key"]`:                                     "",
+		`boot_server { ipxe = "/usr/lib/ipxe" }`:                                 "",
+	} {
+		inv, err := Parse("/site/rack.hcl", []byte(written+"\n"+withMachines(1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(inv.OutsideFiles(), " "); got != want {
+			t.Errorf("%s: got %q, want %q", written, got, want)
+		}
+	}
+}

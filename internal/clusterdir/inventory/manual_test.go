@@ -12,7 +12,7 @@ import (
 var update = flag.Bool("update", false, "write the tables of docs/reference/directory.md")
 
 func TestManualTables(t *testing.T) {
-	schema := hclfile.SchemaOf(reflect.TypeFor[Inventory](), hclfile.Vocabulary{Formats: formats(".")})
+	schema := hclfile.SchemaOf(reflect.TypeFor[Inventory](), hclfile.Vocabulary{Formats: new(Inventory).formats()})
 	keys := docstest.Keys[Inventory]("rack", schema)
 	docstest.Tables(t, "inventory", docstest.KeyColumns, keys).Check(t, "directory", *update)
 }
