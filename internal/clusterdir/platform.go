@@ -18,7 +18,8 @@ type Platform interface {
 	Open(Directory) (Provider, error)
 }
 
-// Provider says what and where the nodes of one cluster are. Package platform extends it with their machines.
+// Provider says what and where the nodes of one cluster are. Package platform extends it with their machines. It is safe
+// for concurrent use.
 type Provider interface {
 	Cluster() Cluster
 	// Locate says where the nodes are, or will be. It changes nothing, and takes at most a few seconds. The run has no

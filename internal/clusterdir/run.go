@@ -51,8 +51,8 @@ type Run struct {
 
 // memory is what a run has learnt. The runs that [Run.With] returns share it.
 type memory struct {
-	observations        observations
-	said, storeTimeouts sync.Map
+	observations                     observations
+	said, storeTimeouts, intactFiles sync.Map
 }
 
 // makingMemory lets callers write a run as a literal, and use it from several goroutines.
@@ -78,6 +78,9 @@ func (r *Run) With(o Options) *Run {
 
 // StoreTimeouts has the error of each object store that has not answered in time, by its name.
 func (r *Run) StoreTimeouts() *sync.Map { return &r.shared().storeTimeouts }
+
+// IntactFiles has the real path of each archive that a stranger's run has read completely.
+func (r *Run) IntactFiles() *sync.Map { return &r.shared().intactFiles }
 
 // Options are what the command line asks for beyond the directory.
 type Options struct {

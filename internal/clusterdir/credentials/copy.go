@@ -17,12 +17,8 @@ type copyAccess struct {
 
 func (a copyAccess) ReadSecret(name string) ([]byte, error) { return keyfile.Read(a.dir.Path(name)) }
 
-// InCopy opens another copy of a run's directory for the same person, who only reads it.
-func InCopy(r *clusterdir.Run, dir clusterdir.Directory) (*clusterdir.Run, error) {
-	provider, err := dir.Open(r.Platforms)
-	if err != nil {
-		return nil, err
-	}
+// InCopy returns a run in another copy of the directory for the same person, who only reads it.
+func InCopy(r *clusterdir.Run, dir clusterdir.Directory, provider clusterdir.Provider) (*clusterdir.Run, error) {
 	other := r.With(r.Options)
 	other.Dir = dir
 	other.Provider = provider

@@ -134,3 +134,24 @@ func TestDamagedImageInAStoreCountsAgainOnlyWhenItIsReplaced(t *testing.T) {
 		t.Error("the new image does not count")
 	}
 }
+
+func TestOnlyStatusReadsASharedImageOnce(t *testing.T) {
+	for _, asStranger := range []bool{true, false} {
+		v := newImage(t, 16)
+		must.NoError(t, listingOf(t, v).Keep(t.Context(), v.image))
+		here := listingOf(t, v)
+		here.run.AsStranger = asStranger
+		if _, isKept := here.Kept(t.Context(), Wanted{Image: v.image}); !isKept {
+			t.Fatal("the image is not kept")
+		}
+
+		clone := &Listing{run: here.run.With(here.run.Options)}
+		clone.run.Dir = clusterdir.Directory(t.TempDir())
+		must.NoError(t, os.Symlink(v.dir.Path(clusterdir.BackupsDir), clone.run.Dir.Path(clusterdir.BackupsDir)))
+		clone.add(t.Context(), clone.local())
+		must.NoError(t, os.Truncate(v.dir.Path(clusterdir.BackupsDir+"/"+clone.Copies[0].name()), 1)) // Only a reading notices it.
+		if _, isSpared := clone.Kept(t.Context(), Wanted{Image: v.image}); isSpared != asStranger {
+			t.Errorf("as a stranger: %t; the second reading is spared: %t", asStranger, isSpared)
+		}
+	}
+}

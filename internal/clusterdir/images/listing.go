@@ -128,7 +128,7 @@ func (l *Listing) Kept(ctx context.Context, w Wanted) (Copy, bool) {
 		if !c.InStore() && !belongsHere {
 			continue
 		}
-		err := c.checkIntact(ctx)
+		err := l.checkIntact(ctx, c)
 		if err == nil {
 			return c, true
 		}
@@ -137,6 +137,25 @@ func (l *Listing) Kept(ctx context.Context, w Wanted) (Copy, bool) {
 		}
 	}
 	return Copy{}, false
+}
+
+// checkIntact lets status read a shared folder only once, although its fresh clone links to that folder too.
+func (l *Listing) checkIntact(ctx context.Context, c Copy) error {
+	if c.InStore() || !l.run.AsStranger {
+		return c.checkIntact(ctx)
+	}
+	path, err := filepath.EvalSymlinks(filepath.Join(l.run.Dir.Path(clusterdir.BackupsDir), c.name()))
+	if err != nil {
+		return err
+	}
+	if _, isKnown := l.run.IntactFiles().Load(path); isKnown {
+		return nil
+	}
+	if err := c.checkIntact(ctx); err != nil {
+		return err
+	}
+	l.run.IntactFiles().Store(path, true)
+	return nil
 }
 
 // Destination names the place in which [Listing.Keep] would put an image.

@@ -3,6 +3,7 @@ package clusterstatus
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -19,7 +20,7 @@ type collector struct {
 	*Report
 	run   *clusterdir.Run
 	view  clusterdir.View
-	due   comparison.Result
+	due   func() comparison.Result // waits for the comparison
 	clone cloner
 }
 
@@ -53,14 +54,14 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 		c.adviseAfterTeardown()
 		return c.Report
 	}
-	c.due = comparison.Of(ctx, r, v)
+	proofs := shares.Prove(ctx, r, v)
+	c.due = inBackground(func() comparison.Result { return comparison.Of(ctx, r, v) })
 	c.checkOverdue(ctx)
 	c.checkGroup(ctx)
 	c.checkNodes(ctx)
 	c.checkBlocked()
 	c.collectWarnings()
 	c.checkExpiry()
-	proofs := shares.Prove(ctx, r, v)
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)
 	c.adviseAuditRestart(proofs.Evidence(proofs.Required).Enough())
 	c.checkRecovery(ctx, proofs)
@@ -72,6 +73,13 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.scan(ctx, feeds)
 	c.requireTaskForGaps()
 	return c.Report
+}
+
+// inBackground starts work, and returns a function that waits for its result.
+func inBackground[T any](work func() T) func() T {
+	result := sync.OnceValue(work)
+	go result()
+	return result
 }
 
 func (c *collector) ask(text string, commands ...string) {

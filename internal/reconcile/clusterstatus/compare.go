@@ -14,8 +14,8 @@ import (
 // This file makes sentences of the comparison from which up makes its plan. Package comparison decides what is due.
 
 func (c *collector) reportDifferences(ctx context.Context) {
-	c.Tasks = append(c.Tasks, c.due.Contradictions.Tasks(c.run.Dir)...)
-	for _, step := range slices.Concat(c.due.Keys, c.due.Renewals, c.due.Restated, c.due.AgentPolicy) {
+	c.Tasks = append(c.Tasks, c.due().Contradictions.Tasks(c.run.Dir)...)
+	for _, step := range slices.Concat(c.due().Keys, c.due().Renewals, c.due().Restated, c.due().AgentPolicy) {
 		c.differs("%s", step.Title)
 	}
 	c.reportRelocation()
@@ -25,16 +25,16 @@ func (c *collector) reportDifferences(ctx context.Context) {
 	c.reportMembers()
 	c.reportSignatures()
 
-	failed := c.due.Failed
+	failed := c.due().Failed
 	err := errors.Join(failed.Keys, failed.Restated, failed.Contradictions, failed.Image, failed.Config, failed.Signatures, ofPlatform)
 	allAnswer := len(c.view.Nodes) > 0 && !slices.ContainsFunc(c.view.Nodes, isUnreachable)
-	c.Directory.doubt = errors.Join(c.due.Doubts...)
+	c.Directory.doubt = errors.Join(c.due().Doubts...)
 	c.Directory.Complete = err == nil && c.Directory.doubt == nil && allAnswer
 	switch {
 	case err != nil:
 		c.cannot("The directory cannot be compared with the cluster", err)
 	case slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsForeign): // up would refuse, and the fault has the remedy.
-	case c.due.Relocation.Refusal != nil, len(c.due.Relocation.Unsettled()) > 0: // That comes first, and has its own task.
+	case c.due().Relocation.Refusal != nil, len(c.due().Relocation.Unsettled()) > 0: // That comes first, and has its own task.
 	case len(c.Directory.Differences) > 0 && c.State != Absent:
 		c.ask("An admin should apply the directory, if this copy is the latest one.", c.up())
 	}
@@ -46,17 +46,17 @@ func (c *collector) differs(format string, arguments ...any) {
 
 func (c *collector) reportImage() {
 	switch {
-	case c.due.Failed.Image != nil:
-	case c.due.Image.RootHash == "":
+	case c.due().Failed.Image != nil:
+	case c.due().Image.RootHash == "":
 		c.differs("The image that %s describes has not been baked.", c.run.Dir.Path(clusterdir.TemplateDir))
-	case len(c.due.OtherImage) > 0:
-		c.differs("The image %s does not run on %s.", c.due.Image.Version, clusterdir.List(c.due.OtherImage))
+	case len(c.due().OtherImage) > 0:
+		c.differs("The image %s does not run on %s.", c.due().Image.Version, clusterdir.List(c.due().OtherImage))
 	}
 }
 
 func (c *collector) reportConfig() {
 	var others, unfinished []clusterdir.Node
-	for _, n := range c.due.OtherConfig {
+	for _, n := range c.due().OtherConfig {
 		if n.Status.IsReloading() {
 			unfinished = append(unfinished, n)
 		} else {
@@ -79,7 +79,7 @@ func (c *collector) reportSignatures() {
 			c.differs("The certificate chain of %s %s.", n.Name, difference)
 		}
 	}
-	c.Directory.Differences = append(c.Directory.Differences, c.due.Signatures...)
+	c.Directory.Differences = append(c.Directory.Differences, c.due().Signatures...)
 }
 
 // reportMembers takes the place of the list of machines, for which up has the platform's credentials.

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
 func (c *cluster) each(change func(*operator.NodeStatus)) {
@@ -100,7 +101,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		c := healthyCluster(t)
 		test.change(c)
 		run := &clusterdir.Run{Dir: c.dir, Provider: c.site, Access: reader{}}
-		nodes := &collector{run: run, view: c.View, Report: &Report{Time: time.Now(), Cluster: "prod"}}
+		nodes := &collector{run: run, view: c.View, due: nothingDue, Report: &Report{Time: time.Now(), Cluster: "prod"}}
 		nodes.checkNodes(t.Context())
 		if len(nodes.Tasks) == 0 || !regexp.MustCompile(test.first).MatchString(fmt.Sprint(nodes.Tasks[0])) {
 			t.Errorf("%s: the first task lacks %q: %v", name, test.first, nodes.Tasks)
@@ -133,10 +134,12 @@ func TestRestartForAnAuditDeviceIsAdvisedOnlyIfNeededAndSafe(t *testing.T) {
 		{size: 2},
 	} {
 		platform := sized{c.site, clusterdir.Cluster{Size: test.size, NeedsHolders: test.needsHolders}}
-		found := &collector{run: &clusterdir.Run{Dir: c.dir, Provider: platform}, view: c.View, Report: &Report{}}
+		found := &collector{run: &clusterdir.Run{Dir: c.dir, Provider: platform}, view: c.View, due: nothingDue, Report: &Report{}}
 		found.adviseAuditRestart(test.isProven)
 		if regexp.MustCompile("node restart .* --node a --risk-quorum").MatchString(fmt.Sprint(found.Tasks)) != test.isAdvised {
 			t.Errorf("%+v: the tasks are %v", test, found.Tasks)
 		}
 	}
 }
+
+func nothingDue() comparison.Result { return comparison.Result{} }

@@ -16,10 +16,10 @@ func (c *collector) checkOwnKeys() {
 }
 
 func (c *collector) reportEarlierKeys() {
-	if err := c.due.Failed.Untrusted; err != nil {
+	if err := c.due().Failed.Untrusted; err != nil {
 		c.cannot("The cluster's logins cannot be checked", err)
 	}
-	if due := c.due.Untrusted.Sentences(); len(due) > 0 {
+	if due := c.due().Untrusted.Sentences(); len(due) > 0 {
 		c.ask("An admin must finish the change of keys. "+strings.Join(due, " "), c.up())
 	}
 	if c.view.Serves() { // up replaces no key before that.
@@ -28,10 +28,10 @@ func (c *collector) reportEarlierKeys() {
 }
 
 func (c *collector) reportProvisioners() {
-	if err := c.due.Failed.Provisioners; err != nil && keys.HadProvisioners(c.run.Dir) {
+	if err := c.due().Failed.Provisioners; err != nil && keys.HadProvisioners(c.run.Dir) {
 		c.cannot("The provisioners' logins cannot be checked", err)
 	}
-	for _, step := range c.due.Provisioners {
+	for _, step := range c.due().Provisioners {
 		c.ask("An admin must update the provisioners' logins. "+step.Title, c.up())
 	}
 }

@@ -182,9 +182,9 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	}
 	status.Shares.Outstanding = nil
 	// up changes a node.hcl in this way, and the comparison names the nodes that need a reload.
-	needsReload := slices.Contains(clusterdir.Names(c.due.OtherConfig), n.Name)
+	needsReload := func() bool { return slices.Contains(clusterdir.Names(c.due().OtherConfig), n.Name) }
 	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool {
-		return keys.IsUsualNotice(c.run.Dir, notice) || (needsReload && notice == node.ReloadNotice)
+		return keys.IsUsualNotice(c.run.Dir, notice) || (notice == node.ReloadNotice && needsReload())
 	})
 	findings := status.Findings(c.Time)
 	if status.Cluster != "" && status.Cluster != c.Cluster {

@@ -49,8 +49,29 @@ func tryRestore(ctx context.Context, r *clusterdir.Run, v clusterdir.View, proof
 
 func (t trial) gaps() []backups.Gap { return slices.Concat(t.prepared.Gaps, t.found.Gaps) }
 
+// openedClone is a fresh clone with its platform.
+type openedClone struct {
+	*worktree.Clone
+	provider clusterdir.Provider
+	err      error // why a clone that has the directory lacks a provider
+}
+
+func (c *collector) openClone(ctx context.Context) openedClone {
+	clone := openedClone{Clone: c.clone(ctx, c.run.Dir)}
+	if clone.Dir != "" {
+		clone.provider, clone.err = clone.Dir.Open(c.run.Platforms)
+	}
+	return clone
+}
+
 // checkRecovery tries this copy first, because the remedies belong here, and then the clone that has to succeed.
 func (c *collector) checkRecovery(ctx context.Context, proofs *shares.State) {
+	cloning, stopCloning := context.WithCancel(ctx)
+	clone := inBackground(func() openedClone { return c.openClone(cloning) })
+	defer func() {
+		stopCloning()
+		clone().Remove()
+	}()
 	here := c.tryHere(ctx, proofs)
 	hasNoNodes := c.State == Absent || c.State == Destroyed
 	if hasNoNodes && c.Recovery.Backup == nil {
@@ -61,7 +82,7 @@ func (c *collector) checkRecovery(ctx context.Context, proofs *shares.State) {
 	}
 	if !hasKind(here.gaps(), backups.KeyFileGap) { // Nobody should be told to commit the loss of a key, or to erase a machine because of it.
 		c.checkRecoveryKeys(ctx)
-		c.tryFreshClone(ctx, proofs)
+		c.tryFreshClone(ctx, clone(), proofs)
 	}
 	c.Recovery.Proven = len(c.Recovery.Gaps) == 0
 }
@@ -91,14 +112,12 @@ func (c *collector) tryHere(ctx context.Context, proofs *shares.State) trial {
 	return here
 }
 
-func (c *collector) tryFreshClone(ctx context.Context, proofs *shares.State) {
-	clone := c.clone(ctx, c.run.Dir)
-	defer clone.Remove()
-	c.noteLimitsOf(clone)
+func (c *collector) tryFreshClone(ctx context.Context, clone openedClone, proofs *shares.State) {
+	c.noteLimitsOf(clone.Clone)
 	failsHere := len(c.Recovery.Gaps) > 0
 	var failures []string
 	if clone.Dir != "" {
-		failures = c.tryIn(ctx, clone.Dir, proofs)
+		failures = c.tryIn(ctx, clone, proofs)
 	}
 	if clone.Lack != "" {
 		c.lacks(gitGap, clone.Lack)
@@ -109,17 +128,13 @@ func (c *collector) tryFreshClone(ctx context.Context, proofs *shares.State) {
 }
 
 // tryIn adds the gaps that only a clone has, and returns their reasons.
-func (c *collector) tryIn(ctx context.Context, clone clusterdir.Directory, proofs *shares.State) (reasons []string) {
-	var there trial
-	r, err := credentials.InCopy(c.run, clone)
-	if err == nil {
-		there, err = tryRestore(ctx, r, c.view, proofs.In(r))
-	}
+func (c *collector) tryIn(ctx context.Context, clone openedClone, proofs *shares.State) (reasons []string) {
+	there, err := c.tryRestoreIn(ctx, clone, proofs)
 	gaps := there.gaps()
 	if err != nil {
 		gaps = []backups.Gap{{Kind: backups.DirectoryGap, Reason: "the directory cannot be used (" + strings.Join(strings.Fields(hints.Line(err)), " ") + ")"}}
 	}
-	withOwnPath := strings.NewReplacer(string(clone), string(c.run.Dir))
+	withOwnPath := strings.NewReplacer(string(clone.Dir), string(c.run.Dir))
 	known := slices.Clone(c.Recovery.Gaps)
 	lacksPlace := hasKind(known, backups.StoreGap)
 	for _, gap := range gaps {
@@ -136,6 +151,17 @@ func (c *collector) tryIn(ctx context.Context, clone clusterdir.Directory, proof
 		c.Recovery.Holders = there.prepared.Holders
 	}
 	return reasons
+}
+
+func (c *collector) tryRestoreIn(ctx context.Context, clone openedClone, proofs *shares.State) (trial, error) {
+	if clone.err != nil {
+		return trial{}, clone.err
+	}
+	r, err := credentials.InCopy(c.run, clone.Dir, clone.provider)
+	if err != nil {
+		return trial{}, err
+	}
+	return tryRestore(ctx, r, c.view, proofs.In(r))
 }
 
 func (c *collector) noteLimitsOf(clone *worktree.Clone) {

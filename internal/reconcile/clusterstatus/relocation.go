@@ -4,7 +4,7 @@ import "github.com/strongroom/strongroom/internal/clusterdir"
 
 // reportRelocation says where the machines are whose addresses have changed, and how up would move them.
 func (c *collector) reportRelocation() {
-	due := c.due.Relocation
+	due := c.due().Relocation
 	for _, m := range due.Waiting {
 		c.differs("%s has the address %s instead of %s.", m.Name, m.Origin(), m.Address)
 	}
@@ -30,7 +30,10 @@ func (c *collector) reportRelocation() {
 
 // awaitsRelocation reports whether the unfinished change of addresses explains what a node lacks.
 func (c *collector) awaitsRelocation(n clusterdir.Node) bool {
-	due := c.due.Relocation
+	if n.Serves() {
+		return false
+	}
+	due := c.due().Relocation
 	stopsAll := len(due.Unsettled()) > 0 && !due.KeepsQuorum
-	return !n.Serves() && (c.view.IsRelocating(n) || stopsAll && n.WaitsForLeader())
+	return c.view.IsRelocating(n) || stopsAll && n.WaitsForLeader()
 }
