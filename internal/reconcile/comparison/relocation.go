@@ -92,12 +92,14 @@ func checkRelocation(r *clusterdir.Run, v clusterdir.View, m clusterdir.Relocati
 	return nil
 }
 
-// checkLevels includes the nodes that keep their addresses, because a move may have to stop their servers.
+// checkLevels includes the nodes that keep their addresses, because a move may have to stop their servers. It refuses no
+// machine that a new seed has moved, because the level of that one has been unknown until then.
 func (c Relocation) checkLevels(r *clusterdir.Run, v clusterdir.View) error {
 	old := v.Select(func(n clusterdir.Node) bool {
 		return n.Answers() && !n.Status.Image.FeatureLevel.Has(feature.SafeDefaults)
 	})
-	if len(old) == 0 || len(c.Unsettled()) == 0 {
+	lacksConfig := func(m clusterdir.Relocation) bool { return m.Node.Answers() && !c.IsConfigured(m) }
+	if len(old) == 0 || !slices.ContainsFunc(c.Unsettled(), lacksConfig) {
 		return nil
 	}
 	return hints.With(fmt.Errorf("the image of %s is too old for a change of addresses", clusterdir.List(old)),
