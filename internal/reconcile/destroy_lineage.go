@@ -28,14 +28,14 @@ func (d *destroyer) isUnconfirmed() bool {
 	if d.record.Teardown.HasBegun() {
 		return d.record.Teardown.Unconfirmed
 	}
-	mayHaveBackups := d.record.ClusterID != "" && d.record.Lineage != lineage.Pending
-	return mayHaveBackups && len(d.teardown.Machines) > 0
+	hasStarted := d.record.ClusterID != "" && d.record.Lineage != lineage.Pending
+	return hasStarted
 }
 
 func (d *destroyer) checkLineage(ctx context.Context) error {
 	if !d.Options.DeleteBackups || d.Options.AllowOutdated || !d.isUnconfirmed() || !backups.AreShared(ctx, d.Run) {
 		return nil
 	}
-	return hints.With(errors.New("no machine has confirmed that the backups are its own, and they lie where a copy for tests would find the original's"),
-		"switch the machines on, or leave out --delete-backups; if you are sure that this is no copy, run "+d.RepeatWith("--allow-outdated"))
+	return hints.With(errors.New("the backups are in a shared place, and no machine has confirmed that they are its own"),
+		"switch the machines on if they exist, or leave out --delete-backups; if you are sure that this is no copy for tests, run "+d.RepeatWith("--allow-outdated"))
 }

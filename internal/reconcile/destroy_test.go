@@ -50,20 +50,22 @@ func TestSharedBackupsAreDeletedOnlyIfAMachineHasConfirmedItsLineage(t *testing.
 	for name, c := range map[string]struct {
 		options   clusterdir.Options
 		teardown  clusterdir.Teardown
+		machines  int
 		isRefused bool
 	}{
-		"the machines are off":       {deleting, clusterdir.Teardown{}, true},
-		"they were off at the start": {deleting, clusterdir.Teardown{Time: begun, Unconfirmed: true}, true},
-		"they answered at the start": {deleting, clusterdir.Teardown{Time: begun}, false},
-		"the admin is sure":          {clusterdir.Options{DeleteBackups: true, AllowOutdated: true}, clusterdir.Teardown{}, false},
-		"nothing is deleted":         {clusterdir.Options{}, clusterdir.Teardown{}, false},
+		"the machines are off":       {deleting, clusterdir.Teardown{}, 1, true},
+		"the machines are gone":      {deleting, clusterdir.Teardown{}, 0, true},
+		"they were off at the start": {deleting, clusterdir.Teardown{Time: begun, Unconfirmed: true}, 1, true},
+		"they answered at the start": {deleting, clusterdir.Teardown{Time: begun}, 1, false},
+		"the admin is sure":          {clusterdir.Options{DeleteBackups: true, AllowOutdated: true}, clusterdir.Teardown{}, 1, false},
+		"nothing is deleted":         {clusterdir.Options{}, clusterdir.Teardown{}, 1, false},
 	} {
 		dir := clusterdir.Directory(t.TempDir())
 		must.NoError(t, os.Symlink(t.TempDir(), dir.Path(backups.CopiesDir)))
 		d := destroyer{
 			up:       &up{observer: newObserver(&clusterdir.Run{Dir: dir, Options: c.options})},
 			record:   clusterdir.Record{ClusterID: "id", Teardown: c.teardown},
-			teardown: platform.Teardown{Machines: []platform.Machine{{Name: "prod-1"}}},
+			teardown: platform.Teardown{Machines: make([]platform.Machine, c.machines)},
 		}
 		if err := d.checkLineage(t.Context()); (err != nil) != c.isRefused {
 			t.Errorf("%s: %v", name, err)
