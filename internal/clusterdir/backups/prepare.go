@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
-	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
@@ -52,6 +51,10 @@ func Prepare(ctx context.Context, r *clusterdir.Run, v clusterdir.View, backup *
 	}
 	if p.openKeys(ctx) && p.matchKeys(ctx) {
 		p.prepareMachines()
+	}
+	if r.AsStranger {
+		p.requireInside(bake.OutsideInputs(r.Dir), "move each file into "+r.Dir.Path(clusterdir.TemplateDir)+
+			" and name it by a relative path, and write the value of each variable into the template.")
 	}
 	if backup != nil {
 		p.matchBackup(*backup, proofs)
@@ -133,7 +136,10 @@ func (p *preparer) makeSeeds(r *clusterdir.Run) error {
 	if err != nil {
 		return err
 	}
-	p.findOutsideFiles(inv)
+	if r.AsStranger {
+		p.requireInside(inv.OutsideFiles(), "move each file into "+r.Dir.Path(clusterdir.KeysDir)+
+			", encrypt it if it is secret, and name it by a relative path: see imagebuild help change-credential")
+	}
 	if sign.IsTransit(inv.SeedKey) {
 		p.Untried = append(p.Untried, "the seed key, which another server keeps")
 	}
@@ -164,20 +170,14 @@ func hasExpiredCA(dir clusterdir.Directory) bool {
 	return false
 }
 
-// findOutsideFiles finds the files that open only because a clone is tried on this computer.
-func (p *preparer) findOutsideFiles(inv *inventory.Inventory) {
-	if !p.run.AsStranger {
-		return
-	}
-	outside := slices.Concat(inv.OutsideFiles(), bake.OutsideFiles(p.run.Dir))
+// requireInside refuses the inputs that exist only because a clone is tried on this computer.
+func (p *preparer) requireInside(outside []string, remedy string) {
 	if len(outside) == 0 {
 		return
 	}
-	slices.Sort(outside)
-	listed := strings.Join(slices.Compact(outside), ", ")
-	p.lacks(DirectoryGap, "only this computer has "+listed, clusterdir.Task{Text: fmt.Sprintf("A restore needs %s, which no clone contains. "+
-		"An admin must move each file into %s, encrypt it if it is secret, and name it by a relative path: see imagebuild help change-credential",
-		listed, p.run.Dir.Path(clusterdir.KeysDir))})
+	listed := strings.Join(outside, ", ")
+	p.lacks(DirectoryGap, "only this computer has "+listed,
+		clusterdir.Task{Text: "A restore needs " + listed + ", which another computer would lack. An admin must " + remedy})
 }
 
 // matchBackup finds the cluster that the backup is from, and what unseals it.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -31,16 +30,6 @@ func KeptImage(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (image
 		b.adviseOnBake(&evidence.Tasks[0])
 	}
 	return evidence, nil
-}
-
-// OutsideFiles returns the files that the template names by an absolute path, and without which another computer would not
-// recognize the kept image.
-func OutsideFiles(dir clusterdir.Directory) []string {
-	c, err := readRecipe(dir)
-	if err != nil { // KeptImage reports it.
-		return nil
-	}
-	return slices.DeleteFunc(c.named, func(path string) bool { return !slices.Contains(c.absolute, path) })
 }
 
 func (b *baker) needsBake(kept *images.Listing) bool {

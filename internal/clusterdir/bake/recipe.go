@@ -59,8 +59,10 @@ type pluginSource struct {
 	attribute *hclsyntax.Attribute // that names binary
 }
 
-func readRecipe(dir clusterdir.Directory) (*recipe, error) {
-	t, err := readTemplate(dir)
+func readRecipe(dir clusterdir.Directory) (*recipe, error) { return readRecipeWithout(dir, "") }
+
+func readRecipeWithout(dir clusterdir.Directory, withheld string) (*recipe, error) {
+	t, err := readTemplate(dir, withheld)
 	if err != nil {
 		return nil, err
 	}

@@ -144,16 +144,3 @@ func FuzzTemplate(f *testing.F) {
 		}
 	})
 }
-
-func TestFileWithAnAbsolutePathIsOutsideTheDirectory(t *testing.T) {
-	t.Setenv("SITE", "/srv/site")
-	for value, want := range map[string]string{
-		`"${path.root}/waivers.yaml"`:   "",
-		`"/srv/site/waivers.yaml"`:      "/srv/site/waivers.yaml",
-		`"${env("SITE")}/waivers.yaml"`: "/srv/site/waivers.yaml",
-	} {
-		c := emptyComputer(t, "")
-		c.write(TemplateFile, strings.Replace(smallTemplate, "openbao {", "waivers = "+value+"\nopenbao {", 1))
-		wantEqual(t, "the outside files of "+value, strings.Join(OutsideFiles(c.Dir), " "), want)
-	}
-}

@@ -3,6 +3,7 @@ package bake
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -39,15 +40,16 @@ type template struct {
 	definitions map[string]hclsyntax.Expression
 	scope       *hcl.EvalContext
 	budget      hcldepth.Budget
-	absolute    []string // the paths that do not begin in the directory
+	outside     outside
 }
 
-func readTemplate(dir clusterdir.Directory) (*template, error) {
+// readTemplate behaves as if the input of [outside] that withheld names were missing. That may be empty.
+func readTemplate(dir clusterdir.Directory, withheld string) (*template, error) {
 	entries, err := os.ReadDir(dir.Path(clusterdir.TemplateDir))
 	if err != nil {
 		return nil, hints.With(fmt.Errorf("read the Packer template: %w", err), "restore it from version control")
 	}
-	t := &template{dir: dir, files: map[string][]byte{}, definitions: map[string]hclsyntax.Expression{}}
+	t := &template{dir: dir, files: map[string][]byte{}, definitions: map[string]hclsyntax.Expression{}, outside: outside{withheld: withheld}}
 	assigned := hclsyntax.Attributes{}
 	for _, entry := range entries {
 		path := dir.Path(clusterdir.TemplateDir + "/" + entry.Name())
@@ -92,7 +94,7 @@ func (t *template) define(assigned hclsyntax.Attributes) {
 		if a := b.Body.Attributes["default"]; a != nil {
 			t.definitions["var."+name] = a.Expr
 		}
-		if value, set := os.LookupEnv("PKR_VAR_" + name); set {
+		if value, set := t.outside.lookupEnv("PKR_VAR_" + name); set {
 			t.definitions["var."+name] = &hclsyntax.LiteralValueExpr{Val: cty.StringVal(value)}
 		}
 		if a := assigned[name]; a != nil {
@@ -107,7 +109,7 @@ func (t *template) evaluate() error {
 		Variables: map[string]cty.Value{"path": cty.ObjectVal(map[string]cty.Value{"root": cty.StringVal(clusterdir.TemplateDir)})},
 		Functions: map[string]function.Function{
 			"file":   t.textFunction(t.readText),
-			"env":    t.textFunction(func(name string) (string, error) { return os.Getenv(name), nil }),
+			"env":    t.textFunction(t.readEnv),
 			"concat": stdlib.ConcatFunc, "join": t.joinFunction(), "merge": stdlib.MergeFunc, "trimspace": stdlib.TrimSpaceFunc,
 		},
 	}
@@ -166,10 +168,18 @@ func (t *template) textFunction(call func(string) (string, error)) function.Func
 	})
 }
 
+// readEnv is Packer's function env.
+func (t *template) readEnv(name string) (string, error) {
+	value, _ := t.outside.lookupEnv(name)
+	return value, nil
+}
+
 // readText is Packer's function file, whose paths begin at the template.
 func (t *template) readText(name string) (string, error) {
 	if !filepath.IsAbs(name) {
 		name = t.dir.Path(clusterdir.TemplateDir + "/" + name)
+	} else if !t.outside.use(name) {
+		return "", fs.ErrNotExist
 	}
 	content, err := text.ReadFileUpTo(name, maxTemplateSize)
 	return string(content), err
@@ -181,7 +191,7 @@ func (t *template) locate(name string) string {
 		return ""
 	}
 	if filepath.IsAbs(name) {
-		t.absolute = append(t.absolute, name)
+		t.outside.located = append(t.outside.located, name)
 		return name
 	}
 	return t.dir.Path(name)

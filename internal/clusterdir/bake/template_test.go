@@ -30,7 +30,7 @@ func TestLocalsThatGrowWithoutBoundAreRefused(t *testing.T) {
 		must.NoError(t, os.MkdirAll(dir.Path(clusterdir.TemplateDir), 0o700))
 		must.NoError(t, os.WriteFile(dir.Path(TemplateFile), []byte(locals+"}\n"), 0o600))
 
-		_, err := readTemplate(dir)
+		_, err := readTemplate(dir, "")
 
 		if !errors.Is(err, hcldepth.ErrTooLarge) || !strings.Contains(err.Error(), ".pkr.hcl:") {
 			t.Errorf("%s: got %v", next, err)

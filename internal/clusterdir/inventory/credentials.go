@@ -24,7 +24,9 @@ func (inv *Inventory) SeedFiles(m *Machine) (map[string][]byte, error) {
 }
 
 // OutsideFiles returns the seed key and the credentials that the file names by an absolute path.
-func (inv *Inventory) OutsideFiles() []string { return slices.Sorted(slices.Values(inv.outside)) }
+func (inv *Inventory) OutsideFiles() []string {
+	return slices.Compact(slices.Sorted(slices.Values(inv.outside)))
+}
 
 func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
 	files := map[string][]byte{}

@@ -193,7 +193,7 @@ func (c *Clone) Explain(failure string) clusterdir.Task {
 	text := "A restore would fail in a fresh clone, where " + failure + "."
 	if altered := c.checkout.altered(); len(altered) > 0 {
 		return clusterdir.Task{Text: fmt.Sprintf("%s The remote has another content for %s. Commit the files as they are: "+
-			"without a filter such as LFS or git-crypt, and without the marks assume-unchanged and skip-worktree.", text, abbreviate(altered)),
+			"not as symbolic links, without a filter such as LFS or git-crypt, and without the marks assume-unchanged and skip-worktree.", text, abbreviate(altered)),
 			Commands: []string{t.command("check-attr", "filter", "--", altered[0]), t.command("ls-files", "-v", "--", altered[0])}}
 	}
 	return clusterdir.Task{Text: text + " This copy uses a file that git ignores, or one outside the repository. Commit it, and encrypt it first if it is secret.",

@@ -94,6 +94,14 @@ func TestRecoveryCountsOnlyWhatAStrangerWouldHave(t *testing.T) {
 			s.Nodes = nil
 			s.shell(publish)
 		}, "image", "a file that git ignores"},
+		"variable of this computer": {func(s *served) {
+			s.t.Setenv("SITE", "north")
+			s.write("image/site.pkr.hcl", []byte(`build { name = env("SITE") }`))
+			s.describeImage()
+			s.addEvidence()
+			s.Nodes = nil
+			s.shell(publish)
+		}, "directory", "only this computer has the variable SITE"},
 		"backups on this computer": {(*served).unshareBackups, "store", "link to a shared one"},
 		"link that nobody has committed": {func(s *served) {
 			s.shell("git rm -q --cached backups; git commit -qm unlink; git push -q")
