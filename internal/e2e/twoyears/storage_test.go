@@ -35,7 +35,10 @@ const (
 // storage contains a server's entries, by path.
 type storage map[string][]byte
 
-type keyring struct{ Keys [1]struct{ Value []byte } }
+// keyring gains a data key with each rekey.
+type keyring struct{ Keys []dataKey }
+
+type dataKey struct{ Value []byte }
 
 func gcm(key []byte) cipher.AEAD {
 	return must.Get(cipher.NewGCMWithRandomNonce(must.Get(aes.NewCipher(key))))
@@ -52,22 +55,24 @@ func toJSON(value any) []byte { return must.Get(json.Marshal(value)) }
 // decrypt returns the entries within the barrier.
 func (s storage) decrypt(rootKey []byte) storage {
 	open := func(key []byte, name string) ([]byte, error) {
-		return gcm(key).Open(nil, nil, bytes.TrimPrefix(s[name], []byte(barrierHeader)), []byte(name))
+		afterHeader := s[name][min(len(barrierHeader), len(s[name])):]
+		return gcm(key).Open(nil, nil, afterHeader, []byte(name))
 	}
 	var ring keyring
 	must.Do(json.Unmarshal(must.Get(open(rootKey, keyringEntry)), &ring))
 	plain := storage{}
 	for name := range s {
-		if value, err := open(ring.Keys[0].Value, name); err == nil {
-			plain[name] = value
+		for _, key := range ring.Keys {
+			if value, err := open(key.Value, name); err == nil {
+				plain[name] = value
+			}
 		}
 	}
 	return plain
 }
 
 func (s storage) encrypt(rootKey []byte) storage {
-	var ring keyring
-	ring.Keys[0].Value = randomKey()
+	ring := keyring{Keys: []dataKey{{randomKey()}}}
 	encrypted := storage{keyringEntry: gcm(rootKey).Seal([]byte(barrierHeader), nil, toJSON(ring), []byte(keyringEntry))}
 	for name, value := range s {
 		encrypted[name] = gcm(ring.Keys[0].Value).Seal([]byte(barrierHeader), nil, value, []byte(name))
