@@ -260,7 +260,7 @@ func (s *story) restore() {
 	s.bob.gets(refused, up, "--restore")
 	s.bob.sharesWith(s.dave)
 	const restore = up + " --restore prod/backups"
-	first := " --node " + s.address(0)
+	const first = " --node prod-1"
 	s.bob.gets(waitsForPeople, restore, "imagebuild unseal prod"+first)
 	s.dave.does(unseal + first)
 	s.bob.gets(waitsForPeople, restore, "must unseal prod-2, prod-3")
