@@ -44,10 +44,15 @@ func (k *task) changeSeal() {
 	k.types(fmt.Sprintf("imagebuild node reload prod --yes --node %[1]s --node-config %[1]s.transitional.hcl", active) + sealCredentials)
 
 	k.edit("prod/up.state", `(?m)^ *"seal": .*\n`, "")
-	// Only the nodes reach the key service, so a task remains.
-	up := fmt.Sprintf("%s || [ $? = %d ]", upProd, waitsForPeople)
-	k.types(up+"; imagebuild snapshot take prod --yes", "Only a restore test with the seal")
-	k.types("imagebuild lab kill prod --yes; "+up, "serves with 3 of 3 nodes") // No holder takes part.
+	k.resolveHostName() // The restore test uses the key service.
+	k.types(upProd+"; imagebuild snapshot take prod --yes", "has restored the backup, and decrypted it")
+	k.types("imagebuild lab kill prod --yes; "+upProd, "serves with 3 of 3 nodes") // No holder takes part.
+}
+
+// resolveHostName gives the later scripts the line in /etc/hosts that the page on the lab asks for.
+func (k *task) resolveHostName() {
+	k.types("{ cat /etc/hosts; echo 127.0.0.1 " + network.HostName + "; } >hosts")
+	k.wrapper = []string{"unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh"}
 }
 
 func (k *task) migrateStandby(name string) {

@@ -58,9 +58,6 @@ func (c taskCase) follow(t *testing.T, prod *team) {
 	k.carol = k.openTerminal("carol")
 	c.play(k)
 	k.prometheus.RequireNoPage(t, c.alerts...)
-	if c.name() == "seals" {
-		return // It ends with a task for a person.
-	}
 	k.repeats("imagebuild up prod --dry-run && imagebuild status prod") // After a repair, the agents must log in again.
 	k.requireHealth()
 	k.awaitService()
