@@ -86,16 +86,21 @@ func (u *user) run(script string) (string, error) {
 
 func (u *user) runWith(input io.Reader, script string) (string, error) {
 	u.t.Helper()
-	argv := slices.Concat(u.wrapper, []string{"sh", "-ec", script})
-	shell := exec.Command(argv[0], argv[1:]...)
-	shell.Dir = u.home
-	shell.Env = u.environment
+	shell := u.shell(script)
 	shell.Stdin = input
-	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // No question goes to the terminal of the test.
 	began := time.Now()
 	output, err := shell.CombinedOutput()
 	u.t.Logf("$ %s\n%s(%s)", script, output, time.Since(began).Round(time.Second))
 	return string(output), err
+}
+
+func (u *user) shell(script string) *exec.Cmd {
+	argv := slices.Concat(u.wrapper, []string{"sh", "-ec", script})
+	shell := exec.Command(argv[0], argv[1:]...)
+	shell.Dir = u.home
+	shell.Env = u.environment
+	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // No question goes to the terminal of the test.
+	return shell
 }
 
 func (u *user) requireTexts(output string, texts []string) {

@@ -25,8 +25,9 @@ type Row struct {
 	PeerTook time.Duration
 	// Bytes and PeerBytes replace the durations in a row that compares sizes.
 	Bytes, PeerBytes int64
-	Goal             float64   // the highest ratio that meets it; 0: none
-	Interval         *Interval // see [Compare]
+	Goal             float64       // the highest ratio that meets it; 0: none
+	Slack            time.Duration // a row that takes no more than this longer than its peer meets the goal too
+	Interval         *Interval     // see [Compare]
 }
 
 func (r Row) String() string {
@@ -41,6 +42,8 @@ func (r Row) String() string {
 	case r.Goal == 0:
 	case r.IsUndecided():
 		goal = fmt.Sprintf("%g: undecided", r.Goal)
+	case ratio > r.Goal && r.Slack > 0 && r.Took-r.PeerTook <= r.Slack:
+		goal = fmt.Sprintf("%s more: met", r.Slack)
 	case ratio > r.Goal:
 		goal = fmt.Sprintf("%g: **missed**", r.Goal)
 	default:

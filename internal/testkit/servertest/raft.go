@@ -18,6 +18,7 @@ type Config struct {
 	API, Cluster  string // HOST:PORT; the defaults are reserved ports of 127.0.0.1
 	Data          string // the directory of the storage
 	Cert, Key, CA []byte // PEM; without Cert, the listener uses plain HTTP
+	KeyPair       string // is set to the file with Cert and Key, which a server reads again after SIGHUP
 
 	Storage, Listener string // further lines of these stanzas
 	Extra             string // further settings and stanzas, such as a seal
@@ -46,8 +47,8 @@ func (c *Config) Write(t testing.TB) string {
 	}
 	security := "tls_disable = true"
 	if c.Cert != nil {
-		pair := writeFile(t, "tls.pem", slices.Concat(c.Cert, c.Key))
-		security = fmt.Sprintf("tls_cert_file = %q\n  tls_key_file = %q", pair, pair)
+		c.KeyPair = writeFile(t, "tls.pem", slices.Concat(c.Cert, c.Key))
+		security = fmt.Sprintf("tls_cert_file = %q\n  tls_key_file = %q", c.KeyPair, c.KeyPair)
 	}
 	return writeFile(t, "server.hcl", fmt.Appendf(nil, `disable_mlock = true
 api_addr = %q
