@@ -43,12 +43,12 @@ type plainMember struct {
 	config servertest.Config
 }
 
-// measureFloors ends its servers, so that they take nothing from the lab.
 func measureFloors(b *testing.B) map[string]time.Duration {
 	c := &plainCluster{t: b, ca: certtest.NewCA(b, aYear()), auditLog: filepath.Join(b.TempDir(), "audit.log")}
 	floors := map[string]time.Duration{}
 	for i, o := range operations {
 		floors[o.what] = benchtest.Time(func() { o.floor(c) })
+		b.Log(o.what, floors[o.what])
 		if i == 0 {
 			c.fill()
 		}

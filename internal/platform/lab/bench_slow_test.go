@@ -72,15 +72,16 @@ var operations = []operation{
 type size struct{ holders, secrets, backups int }
 
 var (
-	usualSize = size{holders: 3, secrets: 200, backups: 3}
-	tenfold   = size{holders: 30, secrets: 2000, backups: 30}
+	usualSize = size{holders: 1, secrets: 200, backups: 3}
+	tenfold   = size{holders: 10, secrets: 2000, backups: 30}
 )
 
 // BenchmarkOperations times a lab of three containers through its command line, beside the same work on plain servers.
 func BenchmarkOperations(b *testing.B) {
+	var floors map[string]time.Duration
 	usual := map[string]cost{}
+	b.Run("plain", func(b *testing.B) { floors = measureFloors(b) })
 	b.Run("usual", func(b *testing.B) {
-		floors := measureFloors(b)
 		newTimedLab(b, usualSize).live(func(o operation, c cost) {
 			usual[o.what] = c
 			benchtest.Report(b, o.besideFloor(c, floors[o.what]))
@@ -101,7 +102,11 @@ type cost struct {
 }
 
 func (o operation) besideFloor(c cost, floor time.Duration) benchtest.Row {
-	row := benchtest.Row{What: o.what + c.remark, Took: c.took, Peer: o.byHand, PeerTook: floor + c.bake, Goal: o.goal}
+	row := benchtest.Row{What: o.what + c.remark, Took: c.took, Goal: o.goal}
+	if floor > 0 { // -bench may select one part.
+		row.Peer = o.byHand
+		row.PeerTook = floor + c.bake
+	}
 	if o.goal == 0 {
 		row.Goal = usualGoal
 		row.Slack = usualSlack
@@ -111,7 +116,7 @@ func (o operation) besideFloor(c cost, floor time.Duration) benchtest.Row {
 
 func (o operation) besideUsualSize(c, usual cost) benchtest.Row {
 	row := benchtest.Row{What: fmt.Sprintf("%s at ten times the size (%d MiB)%s", o.what, c.memory>>20, c.remark), Took: c.took}
-	if usual.took > 0 { // -bench may select one size.
+	if usual.took > 0 {
 		row.Peer = fmt.Sprintf("the usual size (%d MiB)", usual.memory>>20)
 		row.PeerTook = usual.took
 		row.Goal = 10
@@ -119,25 +124,28 @@ func (o operation) besideUsualSize(c, usual cost) benchtest.Row {
 	return row
 }
 
-// timedLab has a threshold of one, so that no operation waits for another person.
+// timedLab has one admin besides alice, who leaves.
 type timedLab struct {
 	*user
 	size
 }
 
+// newTimedLab gives alice enough of the holders' keys, so that no operation waits for another person.
 func newTimedLab(b *testing.B, s size) *timedLab {
 	l := &timedLab{install(b, emptyDisk(b)), s}
-	own := l.makeKey("alice")
-	must.NoError(b, os.MkdirAll(filepath.Dir(filepath.Join(l.home, identityFile)), 0o700))
-	must.NoError(b, os.WriteFile(filepath.Join(l.home, identityFile), []byte(own+"\n"), 0o600))
 	l.makeKey("leaver")
-	flags := "--platform container --threshold 1 --holder alice=alice.pub --admin alice --admin leaver=leaver.pub"
+	keys := []string{l.makeKey("alice")}
+	flags := "--platform container --admin alice --admin leaver=leaver.pub --holder alice=alice.pub"
 	for i := range s.holders - 1 {
 		name := fmt.Sprint("holder", i)
-		l.makeKey(name)
+		keys = append(keys, l.makeKey(name))
 		flags += fmt.Sprintf(" --holder %[1]s=%[1]s.pub", name)
 	}
-	l.writeDirectory(flags)
+	threshold := min(2, s.holders)
+	identity := filepath.Join(l.home, identityFile)
+	must.NoError(b, os.MkdirAll(filepath.Dir(identity), 0o700))
+	must.NoError(b, os.WriteFile(identity, []byte(strings.Join(keys[:threshold], "\n")), 0o600))
+	l.writeDirectory(fmt.Sprint(flags, " --threshold ", threshold))
 	return l
 }
 
