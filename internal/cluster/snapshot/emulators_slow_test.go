@@ -139,7 +139,9 @@ func TestGCPBucketOnEmulator(t *testing.T) {
 }
 
 func TestAzurite(t *testing.T) {
-	e := start(t, "azurite", "--blobHost", "127.0.0.1", "--blobPort", "PORT", "--location", "DIR", "--cert", "DIR/tls.crt", "--key", "DIR/tls.key", "--oauth", "basic", "--disableTelemetry")
+	// Azure's library names a later version of the API than the newest Azurite knows.
+	e := start(t, "azurite", "--blobHost", "127.0.0.1", "--blobPort", "PORT", "--location", "DIR", "--cert", "DIR/tls.crt", "--key", "DIR/tls.key",
+		"--oauth", "basic", "--disableTelemetry", "--skipApiVersionCheck")
 	client, err := container.NewClient("https://"+e.address+"/devstoreaccount1/backup", azureToken(managedIdentityToken(t)), &container.ClientOptions{ClientOptions: azcore.ClientOptions{Transport: e.http}})
 	if err != nil {
 		t.Fatal(err)

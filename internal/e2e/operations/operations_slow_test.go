@@ -108,7 +108,10 @@ func TestSnapshotsAreFetchedAndRememberedThroughAReboot(t *testing.T) {
 	}
 	eventually.Succeeds(t, "the status shows the backups", time.Minute, func() error {
 		status, err := nodeclient.Status(t.Context(), keeper)
-		if b := status.Backups; b == nil || !b.Taken.At.Equal(m.Taken) || b.Fetched != b.Taken || b.Rehearsed != b.Taken {
+		isOfBackup := func(e operator.BackupEvent) bool {
+			return e.At.Equal(m.Taken) && e.ClusterID == m.ClusterID && !e.Failed
+		}
+		if b := status.Backups; b == nil || !isOfBackup(b.Taken) || !isOfBackup(b.Fetched) || !isOfBackup(b.Rehearsed) {
 			return fmt.Errorf("got %+v, %v", b, err)
 		}
 		return nil
