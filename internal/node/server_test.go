@@ -65,7 +65,7 @@ func TestServerBlockRefusesWithLineReasonAndRemedy(t *testing.T) {
 		`hsm "pkcs11" { pin = "hunter2" }`:                                        {"seal is set by the node", "top level of node.hcl"},
 		`backend "consul" { token = "hunter2" }`:                                  {"storage.consul is set by the node", "imagebuild help move-storage"},
 		`storage "raft" { retry_join { leader_api_addr = "x" } }`:                 {"retry_join is set by the node", "join block"},
-		`storage "raft" { autopilot_update_interval = "1m" }`:                     {"more than autopilot_reconcile_interval", "set both"},
+		`storage "raft" { autopilot_reconcile_interval = "1s" }`:                  {"more than autopilot_reconcile_interval", "set both"},
 		`storage "raft" { } storage "raft" { }`:                                   {"is there twice", "keep one"},
 		`listener { address = ":8300" }`:                                          {"needs a label", `listener "tcp"`},
 		`listener "unix" { address = "/a" }`:                                      {"bypasses the firewall", "remove it"},

@@ -11,7 +11,9 @@ import (
 // relate checks the settings that depend on each other. The server would not start with most of these mistakes.
 func (r *reader) relate(top *Block) {
 	r.ordered(top, "default_lease_ttl", "max_lease_ttl", "", "")
-	r.ordered(top.Block(Raft), "autopilot_update_interval", "autopilot_reconcile_interval", "2s", "10s")
+	if raft := top.Block(Raft); raft.Get("autopilot_reconcile_interval") != nil { // Otherwise see [ReconcileInterval].
+		r.ordered(raft, "autopilot_update_interval", "autopilot_reconcile_interval", autopilotUpdates, "")
+	}
 	ports := map[uint16]int{}
 	for _, l := range top.All(Listener) {
 		r.listener(l, ports)

@@ -177,6 +177,15 @@ func listener() []Setting {
 // cluster stays in that state for months. A lower value would send snapshots to standbys that autopilot still counts as healthy.
 const VaultTrailingLogs = "1000"
 
+// autopilotUpdates is the server's own interval between two records of the members' health.
+const autopilotUpdates = "2s"
+
+// ReconcileInterval returns the default for a storage block, which may be nil. Autopilot then promotes a stable member at
+// its next record. The server's own default would add up to ten seconds to each join.
+func ReconcileInterval(raft *Block) string {
+	return cmp.Or(raft.Text("autopilot_update_interval"), autopilotUpdates)
+}
+
 func raft() []Setting {
 	const join = "use the join block of node.hcl; the agent joins after the node has been checked"
 	return slices.Concat([]Setting{
@@ -194,7 +203,8 @@ func raft() []Setting {
 		only("vault", Setting{Name: "trailing_logs", Type: number(1, 1<<40), Default: VaultTrailingLogs}),
 		only("openbao", Setting{Name: "trailing_logs", Type: number(1, 1<<40)}),
 		each(number(1, 1<<40), "snapshot_threshold"),
-		each(duration, "snapshot_interval", "autopilot_reconcile_interval", "autopilot_update_interval"),
+		each(duration, "snapshot_interval", "autopilot_update_interval"),
+		[]Setting{{Name: "autopilot_reconcile_interval", Type: duration, Default: autopilotUpdates}},
 		only("vault",
 			Setting{Name: "autopilot_redundancy_zone", Type: wordOrEmpty},
 			Setting{Name: "autopilot_upgrade_version", Type: version},

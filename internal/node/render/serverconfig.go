@@ -42,7 +42,10 @@ func ServerConfig(p server.Product, c node.Config, baked Baked) []byte {
 	w.block("storage", []string{"raft"}, func() {
 		w.set("path", p.Data)
 		w.set("node_id", c.NodeID)
-		presets := []preset{{"performance_multiplier", strconv.Itoa(c.Raft.PerformanceMultiplier)}}
+		presets := []preset{
+			{"performance_multiplier", strconv.Itoa(c.Raft.PerformanceMultiplier)},
+			{"autopilot_reconcile_interval", settings.ReconcileInterval(top.Block(settings.Raft))},
+		}
 		if p.ID == "vault" {
 			presets = append(presets, preset{"trailing_logs", settings.VaultTrailingLogs})
 		}
