@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -56,23 +57,46 @@ func (j *Joiner) stillInContact(ctx context.Context, own serverState, log *follo
 	}
 	limited, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	var now struct {
-		Index uint64 `json:"raft_committed_index"`
-	}
-	_ = j.server.Read(limited, "sys/leader", nil, &now) // without an index the active node is asked
-	grows := now.Index > log.index
-	log.index = now.Index
+	index := j.committedIndex(limited) // Without one, the active node is asked.
+	grows := index > log.index
+	log.index = index
 	log.looks++
-	stillListed := now.Index > 0 && log.confirmed > 0 && (grows || now.Index == log.confirmed)
+	stillListed := index > 0 && log.confirmed > 0 && (grows || index == log.confirmed)
 	if stillListed && log.looks < looksPerContact && j.server.Forwards(ctx) && clusterPortOf(ctx, own) == nil {
 		return nil
 	}
 	err := j.contact(ctx, own)
-	log.confirmed, log.looks = now.Index, 0
+	log.confirmed, log.looks = index, 0
 	if err != nil {
 		log.confirmed = 0
 	}
 	return err
+}
+
+// committedIndex returns 0 if the local server does not say.
+func (j *Joiner) committedIndex(ctx context.Context) uint64 {
+	var leader struct {
+		Index uint64 `json:"raft_committed_index"`
+	}
+	_ = j.server.Read(ctx, "sys/leader", nil, &leader)
+	return leader.Index
+}
+
+// StoresWrite reports whether a write through the local server comes back in its Raft log. That takes a quorum, and on a
+// standby both directions to the active node. The write is the first login or renewal of the session.
+func (j *Joiner) StoresWrite(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	before := j.committedIndex(ctx)
+	if before == 0 || j.Session.Keep(ctx, j.server) != nil {
+		return false
+	}
+	for range wait.Every(j.Limits.Pace / 4).Attempts(ctx) {
+		if j.committedIndex(ctx) > before {
+			return true
+		}
+	}
+	return false
 }
 
 // clusterPortOf tries the cluster port of the active node.

@@ -59,7 +59,7 @@ const lockPath = "/run/hostcheck/operation.lock"
 type Limits struct {
 	Quorum time.Duration // until the cluster can lose this node
 	Back   time.Duration // until a server that has started serves again
-	Settle time.Duration // for which a server that was not restarted must go on serving after a reload
+	Settle time.Duration // for which a server must go on serving after a reload, if it was not restarted and stores no write
 	Proof  time.Duration // until the client of a reload has delivered its verdict
 	Pace   time.Duration // between two looks at the server
 }

@@ -189,11 +189,20 @@ func (r *reloading) apply(ctx context.Context) error {
 		err = r.restartServer(ctx)
 		r.started = err == nil || operator.ErrorOf(err).Code != operator.Refused
 	case r.changed() && r.before.condition.Serves():
-		r.call.Progress("the server needs no restart; watching it for %s", r.Limits.Settle)
-		r.await(ctx, r.Limits.Settle, func(now cluster.Condition) bool { return !now.Serves() })
+		r.call.Progress("the server needs no restart")
+		r.settle(ctx)
 		err = r.awaitBack(ctx, r.before.condition)
 	}
 	return err
+}
+
+// settle returns when the condition of the server shows whether it is still in contact with its cluster.
+func (r *reloading) settle(ctx context.Context) {
+	if j, err := r.Joiner(); err == nil && j.StoresWrite(ctx) {
+		return
+	}
+	r.call.Progress("the server has not proven its contact by a write; watching it for %s", r.Limits.Settle)
+	r.await(ctx, r.Limits.Settle, func(now cluster.Condition) bool { return !now.Serves() })
 }
 
 // signal has a running server read its certificate again.
