@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"crypto/tls"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -122,12 +123,22 @@ func JoinOptions(id node.Identity, product server.Product, addr, credentials str
 			settings := serverSettings(product, slog.New(slog.DiscardHandler))
 			return settings != nil && slices.Contains(settings.Values("seal.*.disabled"), config.Value{Text: "true"})
 		},
+		ServerStart: func(ctx context.Context) string { return startOf(ctx, product.Unit) },
 		Restart: func(ctx context.Context) error {
 			var systemd Systemd
 			defer systemd.Close()
 			return systemd.Restart(ctx, product.Unit)
 		},
 	}
+}
+
+// startOf returns a text that differs after each start of a unit, or "".
+func startOf(ctx context.Context, unit string) string {
+	var systemd Systemd
+	defer systemd.Close()
+	properties, _ := systemd.properties(ctx, unit, "InvocationID")
+	id, _ := properties["InvocationID"].([]byte)
+	return hex.EncodeToString(id)
 }
 
 // serverSettings reads the configuration that configure has written for the server. It returns nil if it cannot.
@@ -163,6 +174,7 @@ func (a *Agent) startJoining(ctx context.Context) {
 	o.CheckKeys = a.checkKeys
 	o.Report = a.reportJoin
 	o.Stop = a.stopRemovedServer
+	o.Drain = a.readDrainOrder
 	o.Discover = a.Discover
 	o.StateDir = a.StateDir
 	if a.Peers.IsPeer != nil {

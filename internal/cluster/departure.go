@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -30,29 +28,28 @@ func (a activeNode) Write(ctx context.Context, path string, body, out any) error
 func (j *Joiner) departure(done func(string)) *quorum.Removal {
 	return &quorum.Removal{
 		API: j.departureAPI(), Member: j.Identity.NodeID, Tolerate: true, Expiry: j.Limits.Lock, Pace: 2 * j.Limits.Pace, Log: j.Log,
-		Boot:     bootID(),
+		Start:    j.ServerStart,
 		StepDown: func(ctx context.Context) error { return j.stepDownOnce(ctx, done) },
 	}
 }
 
-// bootID returns "" if the kernel does not say.
-func bootID() string {
-	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return strings.TrimSpace(string(id))
-}
-
-// freeLockOfEarlierBoot spares the next node the wait for the lock under which this one has rebooted.
-func (j *Joiner) freeLockOfEarlierBoot(ctx context.Context) {
-	if j.hasFreedLock || !j.Session.Possible() || j.token(ctx) != nil {
+// freeLockOfEarlierStart spares the next node the wait for the lock under which this one has stopped its server. It reads
+// the lock once for each start.
+func (j *Joiner) freeLockOfEarlierStart(ctx context.Context) {
+	if j.ServerStart == nil || !j.Session.Possible() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	err := j.departure(func(string) {}).ReleaseEarlierBoot(ctx)
-	j.hasFreedLock = err == nil
-	if err != nil {
-		j.Log.DebugContext(ctx, "cannot look for this node's lock, which expires by itself", "error", err)
+	start := j.ServerStart(ctx)
+	if start == j.freedAfter || j.token(ctx) != nil {
+		return
 	}
+	if err := j.departure(func(string) {}).ReleaseEarlierStart(ctx); err != nil {
+		j.Log.DebugContext(ctx, "cannot look for this node's lock, which expires by itself", "error", err)
+		return
+	}
+	j.freedAfter = start
 }
 
 // depart makes one attempt to run act, which costs the cluster this voter.

@@ -134,7 +134,8 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 			err = j.restartForChallenge(ctx)
 		case own.seal == "shamir":
 			err = failed("unseal this node with the cluster's unseal keys: imagebuild unseal", "the server is sealed and waits for its key holders")
-			_ = wait.Sleep(ctx, wait.Jitter(10*j.Limits.Pace)) // people may take hours, and a new server logs each request
+			pause := patience(time.Since(began), 0, 10*j.Limits.Pace) // People may take hours, and a new server logs each request.
+			_ = wait.Sleep(ctx, wait.Jitter(pause))
 		case j.mayRestart(own) && time.Since(began) > unsealPaces*j.Limits.Pace:
 			j.restarted = true
 			j.Log.WarnContext(ctx, "restarting the server: it sealed itself because it seemed to be removed, and auto-unseal runs at its start only", "issue", slowReplay)

@@ -48,6 +48,8 @@ type Options struct {
 	Drain func(ctx context.Context, id string) (quorum.DrainStatus, error)
 	// Stop stops a server that was removed from its cluster; nil: it keeps running.
 	Stop func(context.Context) error
+	// ServerStart is [quorum.Removal.Start].
+	ServerStart func(context.Context) string
 	// Restart restarts the server's unit; nil: not possible.
 	Restart  func(context.Context) error
 	Resolver Resolver // nil: the host's
@@ -107,7 +109,7 @@ type Joiner struct {
 	auditRepair      auditRepair
 	lineageSource    lineageSource
 	lacksLoginSince  time.Time
-	hasFreedLock     bool                 // that of an earlier boot, if there was one
+	freedAfter       string               // the last ServerStart after which a lock was looked for
 	unreachableSince map[string]time.Time // by address, while there is no cluster
 
 	mu     sync.Mutex
@@ -202,7 +204,7 @@ func (j *Joiner) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := j.Once(ctx)
 		if err == nil {
-			j.freeLockOfEarlierBoot(ctx)
+			j.freeLockOfEarlierStart(ctx)
 			j.watch(ctx)
 			j.stopIfRemoved(ctx)
 			continue

@@ -197,6 +197,7 @@ func (j *Joiner) watch(ctx context.Context) {
 			if j.fitToServe(ctx, own) != nil {
 				return
 			}
+			j.freeLockOfEarlierStart(ctx)
 			j.repairAudit(ctx, own)
 			continue
 		}

@@ -32,8 +32,8 @@ type lock struct {
 	Holder string `json:"holder"`
 	By     string `json:"by,omitempty"`
 	Does   string `json:"does,omitempty"`
-	// Boot is the holder's boot, if its own node has taken the lock.
-	Boot string `json:"boot,omitempty"`
+	// Start identifies the start of the holder's server, if its own node has taken the lock.
+	Start string `json:"start,omitempty"`
 	// Drain is a random id while the holder has to fail its health check.
 	Drain string `json:"drain,omitempty"`
 }
@@ -44,9 +44,10 @@ type Removal struct {
 	Member   string // id of the member that leaves
 	By       string // who acts for it; empty: its own node
 	Does     string // "restarting", for a member that will return; empty: it leaves
-	Boot     string // the id of the member's boot; empty: unknown
 	Tolerate bool   // as in [State.SafeToRemove]
 	Keep     int    // as in [State.SafeToDestroy]
+	// Start returns a text that differs after each start of the member's server; nil or empty: it is unknown.
+	Start func(context.Context) string
 	// Inspect is called under the lock, and asks the member's node what its disk holds; nil: the disk is not destroyed.
 	Inspect func(context.Context) (Holdings, error)
 	// StepDown is called under the lock if the member is the active node, and returns when another node is active.
@@ -240,27 +241,31 @@ func (r *Removal) read(ctx context.Context) error {
 	return r.key.Read(ctx)
 }
 
-// ReleaseEarlierBoot frees the lock if the member has taken it for a pause, and has rebooted since. Its node calls it
-// when the server is back.
-func (r *Removal) ReleaseEarlierBoot(ctx context.Context) error {
+// ReleaseEarlierStart frees the lock if the member has taken it for a pause, and its server has started again since. That
+// ends the drain too. Its node calls it when the server is back.
+func (r *Removal) ReleaseEarlierStart(ctx context.Context) error {
 	if err := r.read(ctx); err != nil {
 		return err
 	}
 	held := r.key.Value
 	isOwnPause := held.Holder == r.Member && held.By == "" && held.Does != ""
-	hasRebooted := r.Boot != "" && held.Boot != r.Boot
-	if !isOwnPause || !hasRebooted {
+	start := r.start(ctx)
+	hasRestarted := start != "" && held.Start != start
+	if !isOwnPause || !hasRestarted {
 		return nil
 	}
-	return r.key.Write(ctx, lock{})
+	if _, reachesAgents := r.API.(Drainer); reachesAgents {
+		r.drain.id = held.Drain
+	}
+	r.Release(ctx)
+	return nil
 }
 
 // checkFree lists the members after the lock was read, because its holder may have joined since an earlier look.
 func (r *Removal) checkFree(ctx context.Context) error {
 	held := r.key.Value
-	held.Drain = "" // Each attempt has another.
-	held.Boot = r.Boot
-	if held.Holder == "" || held == r.own() || r.key.HasExpired(r.Expiry) {
+	isOwn := held.Holder == r.Member && held.By == r.By && held.Does == r.Does
+	if held.Holder == "" || isOwn || r.key.HasExpired(r.Expiry) {
 		return nil
 	}
 	s, err := GetState(ctx, r.API)
@@ -273,19 +278,24 @@ func (r *Removal) checkFree(ctx context.Context) error {
 		return nil
 	case held.By != "":
 		return LockedError(held.Holder + " is being removed by " + held.By)
-	case held.Does != "": // A server that had to be unsealed has not released the lock, which may thus be months old.
+	case held.Does != "": // A node of 0.5.0 leaves its lock behind, which may thus be months old.
 		return LockedError(fmt.Sprintf("making sure that %s has finished %s, which then takes up to %s", held.Holder, held.Does, r.Expiry))
 	}
 	return LockedError(held.Holder + " is leaving")
 }
 
-func (r *Removal) own() lock { return lock{r.Member, r.By, r.Does, r.Boot, r.drain.id} }
+func (r *Removal) start(ctx context.Context) string {
+	if r.Start == nil {
+		return ""
+	}
+	return r.Start(ctx)
+}
 
 func (r *Removal) renew(ctx context.Context) error {
 	if r.Unlocked {
 		return nil
 	}
-	err := r.key.Write(ctx, r.own())
+	err := r.key.Write(ctx, lock{r.Member, r.By, r.Does, r.start(ctx), r.drain.id})
 	if errors.Is(err, ErrChanged) {
 		return LockedError("another node took the lock first")
 	}

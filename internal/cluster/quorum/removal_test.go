@@ -184,25 +184,25 @@ func TestDepartureNeedsTheLock(t *testing.T) {
 	}
 }
 
-func TestOnlyTheRebootedHolderReleasesTheLockOfItsPause(t *testing.T) {
+func TestOnlyTheRestartedHolderReleasesTheLockOfItsPause(t *testing.T) {
 	for name, c := range map[string]struct {
-		does, member, boot string
-		isFree             bool
+		does, member, start string
+		isFree              bool
 	}{
-		"the holder after its reboot":        {"upgrading", "b", "second", true},
-		"the holder in the same boot":        {"upgrading", "b", "first", false},
-		"a holder that cannot read its boot": {"upgrading", "b", "", false},
-		"another member":                     {"upgrading", "a", "second", false},
-		"a holder that leaves":               {"", "b", "second", false},
+		"the holder after its restart":        {"upgrading", "b", "second", true},
+		"the holder that has not stopped":     {"upgrading", "b", "first", false},
+		"a holder that cannot read its start": {"upgrading", "b", "", false},
+		"another member":                      {"upgrading", "a", "second", false},
+		"a holder that leaves":                {"", "b", "second", false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := quorumtest.New(three...)
 			pause := departure(cluster, "b")
 			pause.Does = c.does
-			pause.Boot = "first"
+			pause.Start = func(context.Context) string { return "first" }
 			returned := departure(cluster, c.member)
-			returned.Boot = c.boot
-			if err := errors.Join(pause.Run(t.Context(), nothing), returned.ReleaseEarlierBoot(t.Context())); err != nil {
+			returned.Start = func(context.Context) string { return c.start }
+			if err := errors.Join(pause.Run(t.Context(), nothing), returned.ReleaseEarlierStart(t.Context())); err != nil {
 				t.Fatal(err)
 			}
 			if err := departure(cluster, "c").Run(t.Context(), nothing); (err == nil) != c.isFree {
