@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -67,24 +66,19 @@ func serveOperator(ctx context.Context) error {
 func statusWorkerCommand() *cobra.Command {
 	return workerCommand("status", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		own := thisNode(log)
-		// The process ends after one request, so nothing closes the host.
-		live := sync.OnceValues(func() (*host.LiveHost, error) { return host.Live(host.LiveOptions{}) })
-		reader := nodestatus.Reader{Root: "/", Server: own.server, ServerAddr: own.serverAddr(), Version: programVersion}
-		reader.Units = func(ctx context.Context) ([]host.UnitStatus, error) {
-			h, err := live()
+		read := func(ctx context.Context, call *worker.Call, _ struct{}) (operator.NodeStatus, error) {
+			reader := nodestatus.Reader{Root: "/", Server: own.server, ServerAddr: own.serverAddr(), Version: programVersion}
+			live, err := host.Live(host.LiveOptions{})
 			if err != nil {
-				return nil, err
+				reader.Units = func(context.Context) ([]host.UnitStatus, error) { return nil, err }
+			} else {
+				defer live.Close()
+				reader.Units = live.Units
+				reader.Unit = live.Unit
 			}
-			return h.Units(ctx)
+			return reader.Handle(ctx, call, struct{}{})
 		}
-		reader.Unit = func(ctx context.Context, name string) (host.Unit, error) {
-			h, err := live()
-			if err != nil {
-				return host.Unit{}, err
-			}
-			return h.Unit(ctx, name)
-		}
-		return worker.Handlers{operator.Status: worker.Handle(reader.Handle)}
+		return worker.Handlers{operator.Status: worker.Handle(read)}
 	})
 }
 

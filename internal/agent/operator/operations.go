@@ -168,6 +168,12 @@ func Operations() []Operation {
 // Uploads reports whether the operation's [Request] is one line, which is followed by bytes for the worker.
 func (o Operation) Uploads() bool { return o.Name == Stage }
 
+// IsPolled reports whether clients repeat the operation while they wait. Starting a sandbox costs far more than such an
+// operation, so one worker executes several of them in turn.
+func (o Operation) IsPolled() bool {
+	return slices.Contains([]string{Status, Survey, Connect, Probe}, o.Name)
+}
+
 // CarriesSecrets reports whether the operation's parameters may contain a share or a token, and so must not be logged.
 func (o Operation) CarriesSecrets() bool {
 	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve, Remember, Unlock}, o.Name)

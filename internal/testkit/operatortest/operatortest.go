@@ -48,13 +48,14 @@ func NewSite(t testing.TB) *Site {
 
 // Node is a listener with its workers.
 type Node struct {
-	Address   string
-	Directory string // with the settings
-	Counters  string
-	Key       crypto.Signer
-	Settings  node.OperatorSettings         // [Node.Configure] writes them
-	Identity  atomic.Pointer[operator.Node] // may be replaced, as by a reboot
-	Skew      atomic.Int64                  // of the node's clock, as a time.Duration
+	Address    string
+	Directory  string // with the settings
+	Counters   string
+	Key        crypto.Signer
+	Settings   node.OperatorSettings         // [Node.Configure] writes them
+	Identity   atomic.Pointer[operator.Node] // may be replaced, as by a reboot
+	Skew       atomic.Int64                  // of the node's clock, as a time.Duration
+	LastWorker atomic.Pointer[net.Conn]      // the connection of the worker that has started last
 
 	t    testing.TB
 	stop func()
@@ -106,6 +107,7 @@ func (n *Node) startWorker(w worker.Worker) {
 			if err != nil {
 				return
 			}
+			n.LastWorker.Store(&conn)
 			go w.Serve(n.t.Context(), conn)
 		}
 	}()

@@ -37,6 +37,7 @@ type Listener struct {
 	connections connections
 	roles       map[operator.Role]*share // "": clients that are refused whatever they ask
 	counters    *counters
+	idle        idleWorkers
 	strangers   pace // of the log's entries about failed handshakes
 }
 

@@ -3,8 +3,10 @@ package listener
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -24,17 +26,40 @@ const (
 // relay passes an order to its worker, and the worker's events to the client, except for an error, which it returns. If
 // the operation changes the node, relay waits for its end even without the client, so that the result is recorded.
 func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Order) error {
-	conn, err := net.DialTimeout("unix", l.Socket(op.Worker), requestTimeout)
-	if err == nil {
-		defer conn.Close()
-		_ = conn.SetDeadline(time.Now().Add(op.Timeout + grace))
-		encoder := json.NewEncoder(conn)
-		encoder.SetEscapeHTML(false) // escapes would make a request up to six times as large
-		err = encoder.Encode(order)
+	if idle := l.idle.take(op.Worker); idle != nil {
+		isLost, err := l.relayTo(idle, x, op, order)
+		if !isLost {
+			return err
+		}
 	}
+	conn, err := net.DialTimeout("unix", l.Socket(op.Worker), requestTimeout)
 	if err != nil {
-		return operator.Errorf(operator.Unavailable, "look at the logs of hostcheck-operator-"+op.Worker+".socket",
-			"cannot reach the unit that executes %s: %w", op.Name, err)
+		return unreachable(op, err)
+	}
+	_, err = l.relayTo(&workerConn{conn, time.Now()}, x, op, order)
+	return err
+}
+
+func unreachable(op operator.Operation, cause error) error {
+	return operator.Errorf(operator.Unavailable, "look at the logs of hostcheck-operator-"+op.Worker+".socket",
+		"cannot reach the unit that executes %s: %w", op.Name, cause)
+}
+
+// relayTo closes the connection, or keeps it for the next poll. isLost means that the worker has ended without an answer.
+func (l *Listener) relayTo(conn *workerConn, x *exchange, op operator.Operation, order operator.Order) (isLost bool, _ error) {
+	hasAnswered := false
+	defer func() {
+		if hasAnswered && op.IsPolled() {
+			l.idle.keep(op.Worker, conn)
+		} else {
+			conn.Close()
+		}
+	}()
+	_ = conn.SetDeadline(time.Now().Add(op.Timeout + grace))
+	encoder := json.NewEncoder(conn)
+	encoder.SetEscapeHTML(false) // escapes would make a request up to six times as large
+	if err := encoder.Encode(order); err != nil {
+		return true, unreachable(op, err)
 	}
 	events, ended := make(chan operator.Event), make(chan error, 1)
 	reading, stop := context.WithCancel(context.Background())
@@ -54,7 +79,7 @@ func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Orde
 	}
 	_ = control.SetReadDeadline(time.Time{})
 	if x.upload != nil {
-		defer x.passUpload(conn.(*net.UnixConn))()
+		defer x.passUpload(conn.Conn.(*net.UnixConn))()
 	}
 	present, left := true, x.request.Context().Done()
 	forward := func(e operator.Event) {
@@ -72,25 +97,26 @@ func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Orde
 		select {
 		case e := <-events:
 			if e.Error != nil {
-				return e.Error
+				return false, e.Error
 			}
 			if forward(e); e.Last() {
-				return nil
+				hasAnswered = true
+				return false, nil
 			}
 		case err := <-ended:
-			return operator.Errorf(operator.Failed, "look at the node's status, and at the logs of hostcheck-operator-"+
+			return !errors.Is(err, os.ErrDeadlineExceeded), operator.Errorf(operator.Failed, "look at the node's status, and at the logs of hostcheck-operator-"+
 				op.Worker+"@", "the unit that executes %s has ended: %w", op.Name, err)
 		case <-left:
 			present, left = false, nil
 		case <-beat.C:
 			_, err := l.settings.latest().Authenticate(x.request.TLS.PeerCertificates, l.Now())
 			if err != nil && op.Effect == operator.Reads {
-				return err
+				return false, err
 			}
 			forward(operator.Event{})
 		}
 	}
-	return nil // the client has seen enough, as at the end of following the logs
+	return false, nil // the client has seen enough, as at the end of following the logs
 }
 
 // send writes an event to the client at once.

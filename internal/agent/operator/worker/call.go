@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,8 +21,11 @@ type Call struct {
 	// Upload contains what follows the request, if the operation takes that. It ends early if the client goes away.
 	Upload io.Reader
 
-	conn    net.Conn
-	changes bool
+	conn        net.Conn
+	input       *bufio.Reader // of conn
+	changes     bool
+	followsPoll bool       // the process has executed another order
+	next        chan error // nil unless another order may follow
 
 	mu    sync.Mutex
 	ended bool // nothing more can be sent

@@ -1,4 +1,4 @@
-// Package worker executes an operation of the operator's API. systemd starts one process for each connection to a
+// Package worker executes the operations of the operator's API. systemd starts one process for each connection to a
 // worker's socket, in a sandbox with the privileges that its operations need.
 package worker
 
@@ -58,11 +58,21 @@ type Worker struct {
 // orderTimeout limits the wait for the order, which the listener sends as soon as it has connected.
 const orderTimeout = 30 * time.Second
 
-// Serve executes the one order of a connection, and closes it. A failure of the operation is part of the answer and is
-// logged, but is not returned: it must not leave a failed unit behind.
+// Serve executes the order of a connection, and closes it. Only polled operations may follow each other. A failure of an
+// operation is part of the answer and is logged, but is not returned: it must not leave a failed unit behind.
 func (w Worker) Serve(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	call := &Call{Log: w.Log, conn: conn}
+	input := bufio.NewReaderSize(conn, 2*operator.MaxRequest)
+	for hasPolled := false; ; hasPolled = true {
+		call := &Call{Log: w.Log, conn: conn, input: input, followsPoll: hasPolled}
+		w.answer(ctx, call)
+		if !call.isFollowed(ctx) {
+			return
+		}
+	}
+}
+
+func (w Worker) answer(ctx context.Context, call *Call) {
 	result, err := w.execute(ctx, call)
 	if err == nil {
 		err = call.Finish(result)
@@ -93,9 +103,16 @@ func (w Worker) execute(ctx context.Context, call *Call) (any, error) {
 	if handler == nil || op.Worker != w.Name {
 		return nil, operator.Errorf(operator.Unknown, "", "the worker %s does not execute %s", w.Name, op.Name)
 	}
+	if call.followsPoll && !op.IsPolled() {
+		return nil, operator.Errorf(operator.Malformed, "", "%s needs a worker of its own", op.Name)
+	}
 	ctx, cancel := context.WithTimeout(ctx, op.Timeout)
 	defer cancel()
-	if call.changes = op.Effect != operator.Reads; !call.changes {
+	call.changes = op.Effect != operator.Reads
+	switch {
+	case op.IsPolled():
+		call.watchForNextOrder(cancel)
+	case !call.changes:
 		go func() {
 			_, _ = io.Copy(io.Discard, call.conn) // returns when the listener closes the connection
 			cancel()
@@ -107,13 +124,38 @@ func (w Worker) execute(ctx context.Context, call *Call) (any, error) {
 func (c *Call) readOrder() error {
 	_ = c.conn.SetReadDeadline(time.Now().Add(orderTimeout))
 	defer c.conn.SetReadDeadline(time.Time{})
-	input := bufio.NewReaderSize(c.conn, 2*operator.MaxRequest)
-	line, err := input.ReadSlice('\n')
+	line, err := c.input.ReadSlice('\n')
 	if err != nil && (!errors.Is(err, io.EOF) || len(line) == 0) {
 		return operator.Errorf(operator.Malformed, "", "cannot read the order: %w", err)
 	}
-	c.Upload = input
+	c.Upload = c.input
 	return operator.Decode(line, &c.Order)
+}
+
+// watchForNextOrder calls closed if the listener closes the connection instead.
+func (c *Call) watchForNextOrder(closed func()) {
+	c.next = make(chan error, 1)
+	go func() {
+		_, err := c.input.Peek(1)
+		if err != nil {
+			closed()
+		}
+		c.next <- err
+	}()
+}
+
+// isFollowed waits for the beginning of another order.
+func (c *Call) isFollowed(ctx context.Context) bool {
+	if c.next == nil {
+		return false
+	}
+	select {
+	case err := <-c.next:
+		return err == nil
+	case <-time.After(orderTimeout):
+	case <-ctx.Done():
+	}
+	return false
 }
 
 func encode(value any) (json.RawMessage, error) {
