@@ -13,11 +13,12 @@ import (
 // connections time out, which costs the nodes nothing.
 const RestWhileBooting = 3 * time.Second
 
-// observations lets the goroutines of a run share their views, because each status request starts a process on a node.
+// observations lets the goroutines of a run share their views, because each status request takes time from a node.
 type observations struct {
 	mu        sync.Mutex
 	running   int
 	latest    View
+	rest      nodeclient.Rest
 	restUntil time.Time
 }
 
@@ -73,13 +74,13 @@ func (o *observations) beginIfRested(extraRest time.Duration) bool {
 }
 
 func (o *observations) end(v View, err error) {
-	rest := nodeclient.RestAfter(time.Since(v.Time))
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	rest := o.rest.After(time.Since(v.Time))
 	allAnswer := len(v.Nodes) > 0 && len(v.Select(Node.Answers)) == len(v.Nodes)
 	if !allAnswer {
 		rest = min(rest, RestWhileBooting)
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
 	o.running--
 	o.restUntil = time.Now().Add(rest)
 	if err == nil && !v.Time.Before(o.latest.Time) {

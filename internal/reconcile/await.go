@@ -18,8 +18,29 @@ import (
 
 // awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
 func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
-	return clusterdir.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
-		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, skipsSilent(v)) })
+	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skipsSilent(v)) })
+}
+
+// awaitFirstStep does not wait for the votes of the standbys, because autopilot grants them only after ten seconds. The
+// first backup and its test fill that time, and [up.awaitVotesStep] follows them.
+func (u *up) awaitFirstStep() clusterdir.Step {
+	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string {
+		return slices.DeleteFunc(u.unsettled(v, false), func(reason string) bool {
+			return slices.ContainsFunc(v.Nodes, func(n clusterdir.Node) bool {
+				return n.Is(operator.ServerStandby) && reason == nodeReason(v, n)
+			})
+		})
+	})
+}
+
+func (u *up) awaitVotesStep() clusterdir.Step {
+	return u.stepUntil("Wait until the members vote.", func(v clusterdir.View) []string { return u.unsettled(v, false) })
+}
+
+// stepUntil waits until there is no reason to, and then opens the lease if the cluster allows that.
+func (u *up) stepUntil(title string, reasonsToWait func(clusterdir.View) []string) clusterdir.Step {
+	return clusterdir.Step{Title: title, Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, reasonsToWait)
 		if err != nil {
 			return err
 		}
@@ -170,7 +191,7 @@ func (u *up) untilNoticed(removals []Action) []Action {
 		if err := remove(ctx); err != nil {
 			return err
 		}
-		for range wait.Every(pace).For(listAge).Attempts(ctx) {
+		for range wait.Every(lookPace).For(listAge).Attempts(ctx) {
 			v, err := u.unsealer.observe(ctx)
 			if err != nil || !slices.ContainsFunc(v.Nodes, listsTooMany) {
 				return err
@@ -193,7 +214,7 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 			progressed = time.Now()
 		}
 	}
-	for range wait.Every(pace).Attempts(ctx) {
+	for range wait.Every(lookPace).Attempts(ctx) {
 		v, err := u.unsealer.poll(ctx)
 		reasons := reasonsToWait(v)
 		if err != nil {

@@ -53,6 +53,7 @@ var phases = []struct {
 	{(*planner).removeMachines, changing},
 	{(*planner).update, changing}, // A changed node.hcl may need the new image, so the reload follows the rollout.
 	{(*planner).backUp, changing | reviving},
+	{(*planner).awaitFirstVotes, changing},
 	{(*planner).keepImage, changing},
 }
 
@@ -169,6 +170,8 @@ func (p *planner) awaitMembers() []Action {
 	switch {
 	case p.shrinksInventory() && isIncomplete:
 		return actions(kindWait, p.steps.awaitAllStep())
+	case p.postponesVotes():
+		return actions(kindWait, p.steps.awaitFirstStep())
 	case grows, !p.established, canHelp && !p.changesAfterWait(): // A failing node must not hold up the rollout that repairs it.
 		return actions(kindWait, p.steps.awaitStep(func(clusterdir.View) bool { return false }))
 	}
@@ -180,6 +183,18 @@ func (p *planner) shrinksInventory() bool {
 }
 
 func (p *planner) changesAfterWait() bool { return p.rollsOutLast() || len(p.machines.Remove) > 0 }
+
+// postponesVotes reports whether a first start has work to do while its standbys wait for their votes.
+func (p *planner) postponesVotes() bool {
+	return !p.established && p.Provider.Cluster().Size > 1 && len(p.backups) > 0 && !p.changesAfterWait()
+}
+
+func (p *planner) awaitFirstVotes() []Action {
+	if !p.postponesVotes() {
+		return nil
+	}
+	return actions(kindWait, p.steps.awaitVotesStep())
+}
 
 func (p *planner) signFirstCA() []Action {
 	if p.established {

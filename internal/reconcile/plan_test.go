@@ -94,7 +94,7 @@ var events = map[string]func(*up, *planner){
 func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 	for situation, want := range map[string]string{
 		"":                      "",
-		"new image grow":        "Bake Install Wait Sign Rehearse",
+		"new image grow":        "Bake Install Wait Sign Rehearse Wait",
 		"config":                "Reload",
 		"config shrink":         "Take Remove Reload",
 		"failing config shrink": "Reload Wait Take Remove",

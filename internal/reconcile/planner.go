@@ -33,6 +33,8 @@ type executor interface {
 
 	awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step
 	awaitAllStep() clusterdir.Step
+	awaitFirstStep() clusterdir.Step
+	awaitVotesStep() clusterdir.Step
 	awaitOthersStep(someAreBooting bool) clusterdir.Step
 	untilNoticed(removals []Action) []Action
 	signStep(sentences []string) clusterdir.Step

@@ -152,6 +152,8 @@ func TestBackgroundUnsealerUsesTheViewsOfTheRunningStep(t *testing.T) {
 			u := newUp(t, "alice")
 			cluster := &counted{delay: 5 * time.Second}
 			u.Provider = cluster
+			must.Get(u.Observe(t.Context())) // One slow look makes nobody rest.
+			cluster.observations.Store(0)
 			stop := u.unsealer.start(t.Context())
 			defer stop()
 			const views = 10

@@ -16,7 +16,11 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
-const pace = time.Second
+const (
+	pace = time.Second
+	// lookPace is between two looks at nodes that a person is waiting for.
+	lookPace = pace / 2
+)
 
 // backgroundUnsealer acts as the key holder that the person of a run may be. It is safe for concurrent use.
 type backgroundUnsealer struct {
@@ -129,7 +133,7 @@ func (b *backgroundUnsealer) start(ctx context.Context) (stop func()) {
 	if b.run.Provider.Cluster().NeedsHolders {
 		background.Go(func() {
 			since := time.Now()
-			for range wait.Every(2 * pace).Delayed().Attempts(ctx) {
+			for range wait.Every(lookPace).Delayed().Attempts(ctx) {
 				_, _ = b.pollSince(ctx, since, pace) // The step reports a cluster that cannot be reached.
 				since = time.Now()
 			}

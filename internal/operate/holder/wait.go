@@ -53,16 +53,17 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	said := map[string]string{}
 	u.reportChanges(first, said)
 	last := first
+	var rest nodeclient.Rest
 	for range wait.Every(pace).Delayed().Attempts(ctx) {
 		began := time.Now()
 		members, err := u.members(ctx)
-		rest := nodeclient.RestAfter(time.Since(began))
+		pause := rest.After(time.Since(began))
 		targets := u.offer(ctx, starts, members, isConfirmed)
 		if err == nil && ctx.Err() == nil {
 			u.reportChanges(targets, said)
 			last = targets
 		}
-		_ = wait.Sleep(ctx, rest-pace) // The loop notices the end of the context.
+		_ = wait.Sleep(ctx, pause-pace) // The loop notices the end of the context.
 	}
 	return last
 }

@@ -111,7 +111,3 @@ func printable(e *operator.Error) *operator.Error {
 	code := operator.Code(page.Printable(string(e.Code)))
 	return &operator.Error{Code: code, Message: page.Printable(e.Message), Hint: page.Printable(e.Hint)}
 }
-
-// RestAfter returns the least pause after a look at the cluster that has taken some time. Each request starts a process on
-// the node, which a slow machine must not spend its time on.
-func RestAfter(look time.Duration) time.Duration { return min(4*look, 30*time.Second) }

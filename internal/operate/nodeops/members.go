@@ -140,6 +140,7 @@ func (r Runner) ask(ctx context.Context, m Member, operation string, parameters 
 func (r Runner) await(ctx context.Context, n *nodeclient.Node, wanted func(messages.Survey) bool) (messages.Survey, error) {
 	var s messages.Survey
 	var unanswered error
+	var rest nodeclient.Rest
 	var restTill time.Time
 	err := r.until(ctx, n, func() error {
 		if err := wait.Sleep(ctx, time.Until(restTill)); err != nil {
@@ -149,7 +150,7 @@ func (r Runner) await(ctx context.Context, n *nodeclient.Node, wanted func(messa
 		wasSilent := unanswered != nil
 		s, unanswered = nodeclient.Call[messages.Survey](ctx, n, operator.Survey, nil, nodeclient.Options{})
 		if unanswered == nil && !wasSilent { // Otherwise the time may have gone into connecting, which costs the node nothing.
-			restTill = time.Now().Add(nodeclient.RestAfter(time.Since(began)))
+			restTill = time.Now().Add(rest.After(time.Since(began)))
 		}
 		if unanswered == nil && wanted(s) {
 			return nil

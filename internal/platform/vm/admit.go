@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
-// pace is the shortest pause. A slow look lengthens it, because each look starts a process on a node that is booting.
+// pace is the shortest pause. Slow looks lengthen it.
 const pace = 500 * time.Millisecond
 
 func (p *driver) admitStep(awaited ...inventory.Machine) clusterdir.Step {
@@ -33,6 +33,7 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var a arrivals
+	var rest nodeclient.Rest
 	var nextLook time.Time
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {
@@ -46,8 +47,8 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 		if err != nil {
 			return err
 		}
-		rest := min(nodeclient.RestAfter(time.Since(began)), clusterdir.RestWhileBooting)
-		nextLook = time.Now().Add(rest)
+		pause := min(rest.After(time.Since(began)), clusterdir.RestWhileBooting)
+		nextLook = time.Now().Add(pause)
 		a, err = p.examineAll(ctx, v, left, signings)
 		if err != nil {
 			return err
