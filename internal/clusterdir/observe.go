@@ -9,10 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-// RestWhileBooting limits the pause after an observation of machines that are starting. Such an observation is slow because
-// connections time out, which costs the nodes nothing.
-const RestWhileBooting = 3 * time.Second
-
 // observations lets the goroutines of a run share their views, because each status request takes time from a node.
 type observations struct {
 	mu        sync.Mutex
@@ -76,13 +72,13 @@ func (o *observations) beginIfRested(extraRest time.Duration) bool {
 func (o *observations) end(v View, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	rest := o.rest.After(time.Since(v.Time))
+	restAfter := o.rest.After
 	allAnswer := len(v.Nodes) > 0 && len(v.Select(Node.Answers)) == len(v.Nodes)
 	if !allAnswer {
-		rest = min(rest, RestWhileBooting)
+		restAfter = o.rest.AfterSilence
 	}
 	o.running--
-	o.restUntil = time.Now().Add(rest)
+	o.restUntil = time.Now().Add(restAfter(time.Since(v.Time)))
 	if err == nil && !v.Time.Before(o.latest.Time) {
 		o.latest = v
 	}

@@ -152,8 +152,6 @@ func TestBackgroundUnsealerUsesTheViewsOfTheRunningStep(t *testing.T) {
 			u := newUp(t, "alice")
 			cluster := &counted{delay: 5 * time.Second}
 			u.Provider = cluster
-			must.Get(u.Observe(t.Context())) // One slow look makes nobody rest.
-			cluster.observations.Store(0)
 			stop := u.unsealer.start(t.Context())
 			defer stop()
 			const views = 10
@@ -162,7 +160,7 @@ func TestBackgroundUnsealerUsesTheViewsOfTheRunningStep(t *testing.T) {
 				if v := must.Get(step(u, t.Context())); v.Time.Before(began) {
 					t.Errorf("%s has got a view from before its call", name)
 				}
-				time.Sleep(clusterdir.RestWhileBooting + pace/2)
+				time.Sleep(pace / 2)
 			}
 			if got := cluster.observations.Load(); got != views {
 				t.Errorf("%s: %d views have taken %d observations", name, views, got)

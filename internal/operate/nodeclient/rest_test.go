@@ -24,3 +24,13 @@ func TestOnlyRepeatedSlowLooksMakeAClientRest(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitingForASilentNodeCountsAsRest(t *testing.T) {
+	for look, want := range map[time.Duration]time.Duration{5 * time.Second: 0, time.Second: 2 * time.Second} {
+		var rest nodeclient.Rest
+		rest.After(look)
+		if got := rest.AfterSilence(look); got != want {
+			t.Errorf("after %s: got %s, want %s", look, got, want)
+		}
+	}
+}

@@ -47,7 +47,7 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 		if err != nil {
 			return err
 		}
-		pause := min(rest.After(time.Since(began)), clusterdir.RestWhileBooting)
+		pause := rest.AfterSilence(time.Since(began))
 		nextLook = time.Now().Add(pause)
 		a, err = p.examineAll(ctx, v, left, signings)
 		if err != nil {
