@@ -4,6 +4,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
 )
 
 // workerLife is for how long a worker is used again. Its sandbox has the credentials and the read-only mounts of its start,
@@ -21,26 +23,29 @@ type idleWorkers struct {
 	byName sync.Map
 }
 
-// take returns nil if no worker is idle.
-func (w *idleWorkers) take(worker string) *workerConn {
-	idle, _ := w.byName.LoadAndDelete(worker)
+// take returns nil if the operation needs a new worker.
+func (w *idleWorkers) take(op operator.Operation) *workerConn {
+	if !op.IsPolled() {
+		return nil
+	}
+	idle, _ := w.byName.LoadAndDelete(op.Worker)
 	conn, _ := idle.(*workerConn)
 	return conn
 }
 
-// keep closes the connection, unless somebody takes it in time.
-func (w *idleWorkers) keep(worker string, conn *workerConn) {
+// keep follows an operation. It closes the connection, unless somebody takes it in time.
+func (w *idleWorkers) keep(op operator.Operation, conn *workerConn) {
 	left := workerLife - time.Since(conn.started)
-	if left <= 0 {
+	if !op.IsPolled() || left <= 0 {
 		conn.Close()
 		return
 	}
-	if _, hasOne := w.byName.LoadOrStore(worker, conn); hasOne {
+	if _, hasOne := w.byName.LoadOrStore(op.Worker, conn); hasOne {
 		conn.Close()
 		return
 	}
 	time.AfterFunc(left, func() {
-		if w.byName.CompareAndDelete(worker, conn) {
+		if w.byName.CompareAndDelete(op.Worker, conn) {
 			conn.Close()
 		}
 	})

@@ -26,7 +26,7 @@ const (
 // relay passes an order to its worker, and the worker's events to the client, except for an error, which it returns. If
 // the operation changes the node, relay waits for its end even without the client, so that the result is recorded.
 func (l *Listener) relay(x *exchange, op operator.Operation, order operator.Order) error {
-	if idle := l.idle.take(op.Worker); idle != nil {
+	if idle := l.idle.take(op); idle != nil {
 		isLost, err := l.relayTo(idle, x, op, order)
 		if !isLost {
 			return err
@@ -49,8 +49,8 @@ func unreachable(op operator.Operation, cause error) error {
 func (l *Listener) relayTo(conn *workerConn, x *exchange, op operator.Operation, order operator.Order) (isLost bool, _ error) {
 	hasAnswered := false
 	defer func() {
-		if hasAnswered && op.IsPolled() {
-			l.idle.keep(op.Worker, conn)
+		if hasAnswered {
+			l.idle.keep(op, conn)
 		} else {
 			conn.Close()
 		}
