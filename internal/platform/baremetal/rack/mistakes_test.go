@@ -44,7 +44,7 @@ func TestNoMistakeOfAnOperatorDoesHarm(t *testing.T) {
 	block, _ := pem.Decode(s.ca.PEM)
 	put(t, filepath.Join(s.dir, "image", "secure-boot", "db.cer"), block.Bytes)
 	today, dir := time.Now(), fastTempDir(t)
-	seeds := testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-300,971", "1-1000")) // 971 has found a fault.
+	seeds := testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-300,649,971", "1-1000")) // 649 and 971 have found faults.
 	succeeded := map[string]*atomic.Int32{"up": {}, "replace": {}, "erase": {}}
 	testsuite.RunSeeds(t, seeds, atOnceVariable, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
