@@ -358,6 +358,26 @@ func TestStandbyRenewsTheLock(t *testing.T) {
 	})
 }
 
+func TestAWriteComesBackOnlyWithAQuorum(t *testing.T) {
+	forEachProduct(t, func(t *testing.T, p product) {
+		w, _ := threeWhoLogIn(t, p)
+		active := w.active()
+		storesWrite := func(m *member) bool {
+			j, _ := m.joiner(m.identity(active), m.withCertificate)
+			return j.StoresWrite(t.Context())
+		}
+		for _, m := range w.members {
+			eventually.True(t, m.id+" stores a write", waitLong, func() bool { return storesWrite(m) })
+		}
+		for _, m := range w.standbys() {
+			m.kill()
+		}
+		if storesWrite(active) {
+			t.Error("the active node has stored a write alone")
+		}
+	})
+}
+
 // The node's token may lock and read the lock, and neither destroy nor look around.
 func TestPolicyOfTheLock(t *testing.T) {
 	forEachProduct(t, func(t *testing.T, p product) {
