@@ -120,6 +120,7 @@ type Agent struct {
 	rootTokenError once      // reading the counters of root tokens
 	newServer      once      // the server's version
 	joiner         *cluster.Joiner
+	serverStarted  uint64    // Unit.Started at the last tick
 	snapshotsAt    time.Time // time of the exported result of hostcheck snapshot
 	passed         bool      // result of the last verification
 	failedSince    time.Time // since when one of retriedUnits is known to have failed

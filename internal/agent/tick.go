@@ -27,6 +27,7 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	}
 	if serverErr == nil {
 		a.noteServerStart(server)
+		a.wakeJoinerAfterRestart(server)
 	}
 	last, fresh, err := a.gate.read()
 	if err != nil {
@@ -94,6 +95,14 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		return a.Interval
 	}
 	return a.open(ctx, gate, server)
+}
+
+// wakeJoinerAfterRestart keeps the joiner from reporting the previous server until its next attempt.
+func (a *Agent) wakeJoinerAfterRestart(server Unit) {
+	if a.joiner != nil && server.Started != a.serverStarted {
+		a.joiner.Retry()
+	}
+	a.serverStarted = server.Started
 }
 
 // safe reports whether a server may run on the host of a report, which may be nil.
