@@ -19,7 +19,7 @@ func workerCommand(name string, handlers func(context.Context, *slog.Logger) wor
 	unit := operator.Unit(name)
 	return &cobra.Command{
 		Use:    "operator-" + name,
-		Short:  "Execute one request of the operator's API (" + unit + "@.service)",
+		Short:  "Execute requests of the operator's API (" + unit + "@.service)",
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -355,6 +356,29 @@ func TestStandbyRenewsTheLock(t *testing.T) {
 				t.Fatalf("write %d: %v", i+1, err)
 			}
 		}
+	})
+}
+
+func TestARestartedServerFreesItsLock(t *testing.T) {
+	forEachProduct(t, func(t *testing.T, p product) {
+		w, joiners := threeWhoLogIn(t, p)
+		restarted := joiners[w.standbys()[0]]
+		next := joiners[w.standbys()[1]]
+		next.Limits.Lock = time.Hour
+		start := "first"
+		restarted.ServerStart = func(context.Context) string { return start }
+		pause := func(j *Joiner, wait time.Duration) error {
+			_, err := j.Pause(t.Context(), Pause{Does: "restarting", Wait: wait, Done: func(string) {}}, func(context.Context) error { return nil })
+			return err
+		}
+		must.NoError(t, pause(restarted, waitLong))
+		restarted.freeLockOfEarlierStart(t.Context())
+		if err := pause(next, 0); err == nil || !strings.Contains(err.Error(), "has finished restarting") {
+			t.Errorf("before the restart: got %v", err)
+		}
+		start = "second"
+		restarted.freeLockOfEarlierStart(t.Context())
+		must.NoError(t, pause(next, waitLong))
 	})
 }
 

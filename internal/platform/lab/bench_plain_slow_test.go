@@ -48,7 +48,6 @@ func measureFloors(b *testing.B) map[string]time.Duration {
 	floors := map[string]time.Duration{}
 	for i, o := range operations {
 		floors[o.what] = benchtest.Time(func() { o.floor(c) })
-		b.Log(o.what, floors[o.what])
 		if i == 0 {
 			c.fill()
 		}

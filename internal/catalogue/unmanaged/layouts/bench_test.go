@@ -74,7 +74,7 @@ func BenchmarkVerify(b *testing.B) {
 	}
 	benchtest.Report(b, benchtest.Row{
 		What: "`verify` of a host without a baseline", Took: benchtest.Median(programs[0].wall),
-		Peer: "goss, the same facts", PeerTook: benchtest.Median(programs[1].wall),
+		Peer: "goss, the same facts", PeerTook: benchtest.Median(programs[1].wall), Goal: 1.5,
 	})
 }
 
