@@ -14,7 +14,7 @@ func (k *task) keepCertificates() {
 }
 
 func (k *task) renewCertificates() {
-	const serials = `for server in $(imagebuild lab status prod | grep -o '127[0-9.:]*'); do
+	const serials = `for server in $(imagebuild lab status prod | grep -oP '^prod-.*?https://\K[0-9.:]+'); do
 		openssl s_client -connect $server </dev/null 2>/dev/null | openssl x509 -noout -serial
 	done`
 	k.alice.follows("certificate sign", "There is nothing to sign.")
