@@ -84,7 +84,8 @@ func TestFirstLab(t *testing.T) {
 	k.types("imagebuild lab drill try --do new-machines --yes; " + up)
 	m.follows("--finish")
 
+	k.types("ls try/backups/*.snap.age | tail -n 1 >newest")
 	m.keys = "try\n"
-	m.follows("destroy try")
-	k.types("test ! -e try/lab.state; ! ls try/backups/*.snap.age")
+	m.follows("destroy try", "from before a restore") // Those backups stay.
+	k.types(`test ! -e try/lab.state; test -s newest; test ! -e "$(cat newest)"`)
 }
