@@ -100,7 +100,7 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 // wakeJoinerAfterRestart keeps the joiner from reporting the previous server until its next attempt.
 func (a *Agent) wakeJoinerAfterRestart(server Unit) {
 	if a.joiner != nil && server.Started != a.serverStarted {
-		a.joiner.Retry()
+		a.joiner.ServerRestarted()
 	}
 	a.serverStarted = server.Started
 }

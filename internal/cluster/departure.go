@@ -33,23 +33,28 @@ func (j *Joiner) departure(done func(string)) *quorum.Removal {
 	}
 }
 
-// freeLockOfEarlierStart spares the next node the wait for the lock under which this one has stopped its server. It reads
-// the lock once for each start.
+// lockTries bounds the audited requests for a lock that the node cannot read or write.
+const lockTries = 3
+
+// ServerRestarted is [Joiner.Retry], and has the joiner look for the lock of that restart.
+func (j *Joiner) ServerRestarted() {
+	j.lockTriesLeft.Store(lockTries)
+	j.Retry()
+}
+
+// freeLockOfEarlierStart spares the next node the wait for the lock under which this one has stopped its server.
 func (j *Joiner) freeLockOfEarlierStart(ctx context.Context) {
-	if j.ServerStart == nil || !j.Session.Possible() {
+	if j.lockTriesLeft.Load() == 0 || !j.Session.Possible() || j.token(ctx) != nil {
 		return
 	}
+	left := j.lockTriesLeft.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	start := j.ServerStart(ctx)
-	if start == j.freedAfter || j.token(ctx) != nil {
-		return
-	}
 	if err := j.departure(func(string) {}).ReleaseEarlierStart(ctx); err != nil {
 		j.Log.DebugContext(ctx, "cannot look for this node's lock, which expires by itself", "error", err)
 		return
 	}
-	j.freedAfter = start
+	j.lockTriesLeft.CompareAndSwap(left, 0) // The server may have restarted again.
 }
 
 // depart makes one attempt to run act, which costs the cluster this voter.

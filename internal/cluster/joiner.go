@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
@@ -91,7 +92,7 @@ const (
 	joinTries = 5
 )
 
-// Joiner brings one node into its cluster. Only Retry, Status and Newcomer are safe for concurrent use.
+// Joiner brings one node into its cluster. Only Retry, ServerRestarted, Status and Newcomer are safe for concurrent use.
 type Joiner struct {
 	Options
 	server *vault.Client // the local one
@@ -109,7 +110,7 @@ type Joiner struct {
 	auditRepair      auditRepair
 	lineageSource    lineageSource
 	lacksLoginSince  time.Time
-	freedAfter       string               // the last ServerStart after which a lock was looked for
+	lockTriesLeft    atomic.Int32         // see [Joiner.freeLockOfEarlierStart]
 	unreachableSince map[string]time.Time // by address, while there is no cluster
 
 	mu     sync.Mutex
@@ -135,7 +136,9 @@ func New(o Options) *Joiner {
 	}
 	local := route{candidate: candidate{o.Local, o.LocalName, o.Identity.CA}, link: link{transport: o.Transport}}
 	server := local.client(o.Certificate)
-	return &Joiner{Options: o, server: server, marks: marks{o.StateDir}, retry: make(chan struct{}, 1)}
+	j := &Joiner{Options: o, server: server, marks: marks{o.StateDir}, retry: make(chan struct{}, 1)}
+	j.lockTriesLeft.Store(lockTries)
+	return j
 }
 
 // Server returns the client of the local server.

@@ -377,6 +377,7 @@ func TestARestartedServerFreesItsLock(t *testing.T) {
 			t.Errorf("before the restart: got %v", err)
 		}
 		start = "second"
+		restarted.ServerRestarted()
 		restarted.freeLockOfEarlierStart(t.Context())
 		must.NoError(t, pause(next, waitLong))
 	})

@@ -254,10 +254,13 @@ func (r *Removal) ReleaseEarlierStart(ctx context.Context) error {
 	if !isOwnPause || !hasRestarted {
 		return nil
 	}
+	if err := r.key.Write(ctx, lock{}); err != nil {
+		return err
+	}
 	if _, reachesAgents := r.API.(Drainer); reachesAgents {
 		r.drain.id = held.Drain
+		r.endDrain(ctx)
 	}
-	r.Release(ctx)
 	return nil
 }
 
