@@ -82,14 +82,21 @@ func (j *Joiner) committedIndex(ctx context.Context) uint64 {
 	return leader.Index
 }
 
-// StoresWrite reports whether a write through the local server comes back in its Raft log. That takes a quorum, and on a
-// standby both directions to the active node. The write is the first login or renewal of the session.
+// StoresWrite reports whether a write through the local server succeeds, and its Raft log grows. That takes a quorum, and
+// on a standby both directions to the active node. The write is a login, or the renewal of a given token.
 func (j *Joiner) StoresWrite(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	before := j.committedIndex(ctx)
-	if before == 0 || j.Session.Keep(ctx, j.server) != nil {
+	if before == 0 || !j.Session.Possible() {
 		return false
+	}
+	fresh := NewSession(j.Session.Given(), j.Session.auth, j.Session.certificate)
+	if fresh.Keep(ctx, j.server) != nil {
+		return false
+	}
+	if fresh.LogsIn() {
+		_ = j.server.Write(ctx, "auth/token/revoke-self", fresh.Reveal(), struct{}{}, nil) // Otherwise the token expires.
 	}
 	for range wait.Every(j.Limits.Pace / 4).Attempts(ctx) {
 		if j.committedIndex(ctx) > before {

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -198,7 +199,11 @@ func (r *reloading) apply(ctx context.Context) error {
 
 // settle returns when the condition of the server shows whether it is still in contact with its cluster.
 func (r *reloading) settle(ctx context.Context) {
-	if j, err := r.Joiner(); err == nil && j.StoresWrite(ctx) {
+	j, err := r.Joiner()
+	if err == nil { // The signal must have taken effect.
+		err = wait.Every(r.Limits.Pace).For(r.Limits.Settle).Retry(ctx, func() error { return r.presentsNewCertificate(ctx, j) })
+	}
+	if err == nil && j.StoresWrite(ctx) {
 		return
 	}
 	r.call.Progress("the server has not proven its contact by a write; watching it for %s", r.Limits.Settle)
