@@ -108,6 +108,9 @@ func (l *Listener) relayTo(conn *workerConn, x *exchange, op operator.Operation,
 				op.Worker+"@", "the unit that executes %s has ended: %w", op.Name, err)
 		case <-left:
 			present, left = false, nil
+			if x.upload == nil {
+				_ = conn.Conn.(*net.UnixConn).CloseWrite() // That tells the worker.
+			}
 		case <-beat.C:
 			_, err := l.settings.latest().Authenticate(x.request.TLS.PeerCertificates, l.Now())
 			if err != nil && op.Effect == operator.Reads {

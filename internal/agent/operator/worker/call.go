@@ -2,12 +2,14 @@ package worker
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -26,6 +28,8 @@ type Call struct {
 	changes     bool
 	followsPoll bool       // the process has executed another order
 	next        chan error // nil unless another order may follow
+
+	lostClient atomic.Bool
 
 	mu    sync.Mutex
 	ended bool // nothing more can be sent
@@ -46,8 +50,11 @@ func (c *Call) Progress(format string, args ...any) {
 // EndUpload makes every read of the upload fail, also one that is waiting for a slow client.
 func (c *Call) EndUpload() { _ = c.conn.SetReadDeadline(time.Now()) }
 
-// Item sends one element of a list.
+// Item sends one element of a list. It fails if the client of a change is known to have gone away.
 func (c *Call) Item(item any) error {
+	if c.lostClient.Load() {
+		return errors.New("its connection has ended")
+	}
 	raw, err := encode(item)
 	if err != nil {
 		return err

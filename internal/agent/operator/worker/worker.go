@@ -117,6 +117,11 @@ func (w Worker) execute(ctx context.Context, call *Call) (any, error) {
 			_, _ = io.Copy(io.Discard, call.conn) // returns when the listener closes the connection
 			cancel()
 		}()
+	case !op.Uploads():
+		go func() {
+			_, _ = io.Copy(io.Discard, call.conn)
+			call.lostClient.Store(true)
+		}()
 	}
 	return handler(ctx, call)
 }
