@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
 )
@@ -26,11 +27,14 @@ func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
 func (u *up) awaitFirstStep() clusterdir.Step {
 	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string {
 		return slices.DeleteFunc(u.unsettled(v, false), func(reason string) bool {
-			return slices.ContainsFunc(v.Nodes, func(n clusterdir.Node) bool {
-				return n.Is(operator.ServerStandby) && reason == nodeReason(v, n)
-			})
+			return slices.ContainsFunc(v.Select(awaitsVote), func(n clusterdir.Node) bool { return reason == nodeReason(v, n) })
 		})
 	})
+}
+
+// awaitsVote reports whether a standby has come to the last state of its join, which follows its verification.
+func awaitsVote(n clusterdir.Node) bool {
+	return n.Is(operator.ServerStandby) && n.Status.Join != nil && n.Status.Join.State == string(cluster.Listed)
 }
 
 func (u *up) awaitVotesStep() clusterdir.Step {

@@ -288,6 +288,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 			u.mayHaveReplaced = true
 		}
 		if err := u.announced(ctx, p, i, func(ctx context.Context) error { return u.doWatched(ctx, p, i) }); err != nil {
+			u.unsealAfterFailure(ctx, p.actions[i].Kind)
 			return err
 		}
 		if replaces && !p.createsAfter(i) {
@@ -296,6 +297,14 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	}
 	u.triedToKeepImage = u.triedToKeepImage || p.has(kindKeepImage)
 	return nil
+}
+
+// unsealAfterFailure gives the share to a server that has just restarted with its previous configuration or image.
+func (u *up) unsealAfterFailure(ctx context.Context, kind Kind) {
+	restartsServers := kind == kindReload || kind == kindRollout
+	if restartsServers && u.Provider.Cluster().NeedsHolders && ctx.Err() == nil {
+		_, _ = u.unsealer.poll(ctx) // The step's own error matters more.
+	}
 }
 
 // announced calls do for one action of a plan, and shows its beginning and its end.
