@@ -47,6 +47,9 @@ func measureFloors(b *testing.B) map[string]time.Duration {
 	c := &plainCluster{t: b, ca: certtest.NewCA(b, aYear()), auditLog: filepath.Join(b.TempDir(), "audit.log")}
 	floors := map[string]time.Duration{}
 	for i, o := range operations {
+		if o.beginsOff {
+			c.stopAll(os.Kill)
+		}
 		floors[o.what] = benchtest.Time(func() { o.floor(c) })
 		if i == 0 {
 			c.fill()
@@ -217,7 +220,6 @@ func (c *plainCluster) replace() {
 }
 
 func (c *plainCluster) revive() {
-	c.stopAll(os.Kill)
 	c.startAll(c.members...)
 	for _, m := range c.members {
 		m.Unseal(c.t, c.key)
@@ -267,7 +269,6 @@ func (c *plainCluster) changeCA() {
 }
 
 func (c *plainCluster) restore() {
-	c.stopAll(os.Kill)
 	c.startEmpty()
 	first := c.members[0]
 	first.Activate(c.t)

@@ -33,7 +33,11 @@ type operation struct {
 	// byHand describes the floor, to which the script's own bake is added.
 	byHand string
 	floor  func(*plainCluster)
-	goal   float64 // 0: usualGoal
+	// beginsOff means that the servers are killed before the floor is timed.
+	beginsOff bool
+	// readsData means that the operation may take ten times as long at ten times the size.
+	readsData bool
+	goal      float64 // 0: usualGoal
 	// hasClients means that an application writes meanwhile.
 	hasClients bool
 }
@@ -54,18 +58,19 @@ var operations = []operation{
 		byHand: "a rolling restart", floor: (*plainCluster).restartInTurn},
 	{what: "an upgrade", prepare: edits("try/image/image.pkr.hcl", `parameters = \{`, "$0\ncertificate_days = \"7\""), script: up,
 		byHand: "the bake, a backup and a rolling restart", floor: (*plainCluster).upgrade, hasClients: true},
-	{what: "a replacement", script: up + " --replace-machine try-3", byHand: "a backup, a removal and a join", floor: (*plainCluster).replace},
-	{what: "`up` after a power cut", prepare: (*timedLab).cutPower, script: up, byHand: "starting and unsealing", floor: (*plainCluster).revive},
+	{what: "a replacement", script: up + " --replace-machine try-3", byHand: "a backup, a removal and a join", floor: (*plainCluster).replace, readsData: true},
+	{what: "`up` after a power cut", prepare: (*timedLab).cutPower, script: up, byHand: "starting and unsealing", floor: (*plainCluster).revive,
+		beginsOff: true},
 	{what: "a search of the audit log", script: "imagebuild audit try --path secret/data/7 | grep secret/data/7",
-		byHand: "jq on the servers' files", floor: (*plainCluster).searchAuditLog},
+		byHand: "jq on the servers' files", floor: (*plainCluster).searchAuditLog, readsData: true},
 	{what: "a rekey", script: "imagebuild rekey start try --yes; imagebuild rekey approve try --yes; " + up,
 		byHand: "a rekey with a new data key, between two backups", floor: (*plainCluster).rekey},
 	{what: "a lock-out", script: "rm try/keys/admins/leaver.pub; " + up, byHand: "a new CA for logins, and a revocation", floor: (*plainCluster).lockOut},
 	{what: "a change of the CA", script: up + " --replace-key next-ca; " + up + " --replace-key ca",
 		byHand: "new certificates, and signalling each server", floor: (*plainCluster).changeCA},
 	{what: "a restore", prepare: (*timedLab).loseCluster, script: up + " --restore try/backups",
-		byHand: "a restore, and two joins", floor: (*plainCluster).restore},
-	{what: "`destroy`", script: "imagebuild destroy try --yes --cluster try", byHand: "a backup, and stopping each server", floor: (*plainCluster).destroy},
+		byHand: "a restore, and two joins", floor: (*plainCluster).restore, beginsOff: true, readsData: true},
+	{what: "`destroy`", script: "imagebuild destroy try --yes --cluster try", byHand: "a backup, and stopping each server", floor: (*plainCluster).destroy, readsData: true},
 }
 
 // size is how much a cluster contains.
@@ -115,10 +120,13 @@ func (o operation) besideFloor(c cost, floor time.Duration) benchtest.Row {
 }
 
 func (o operation) besideUsualSize(c, usual cost) benchtest.Row {
-	row := benchtest.Row{What: fmt.Sprintf("%s at ten times the size (%d MiB)%s", o.what, c.memory>>20, c.remark), Took: c.took}
+	row := benchtest.Row{What: fmt.Sprintf("%s at ten times the size (%d MiB)%s", o.what, c.memory>>20, c.remark), Took: c.took,
+		Goal: usualGoal, Slack: usualSlack}
 	if usual.took > 0 {
 		row.Peer = fmt.Sprintf("the usual size (%d MiB)", usual.memory>>20)
 		row.PeerTook = usual.took
+	}
+	if o.readsData {
 		row.Goal = 10
 	}
 	return row
