@@ -72,14 +72,18 @@ func (o *observations) beginIfRested(extraRest time.Duration) bool {
 func (o *observations) end(v View, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	restAfter := o.rest.After
-	allAnswer := len(v.Nodes) > 0 && len(v.Select(Node.Answers)) == len(v.Nodes)
-	if !allAnswer {
-		restAfter = o.rest.AfterSilence
-	}
 	o.running--
-	o.restUntil = time.Now().Add(restAfter(time.Since(v.Time)))
+	o.restUntil = time.Now().Add(v.RestAfter(&o.rest, time.Since(v.Time)))
 	if err == nil && !v.Time.Before(o.latest.Time) {
 		o.latest = v
 	}
+}
+
+// RestAfter returns the least pause after the look that has made the view.
+func (v View) RestAfter(rest *nodeclient.Rest, look time.Duration) time.Duration {
+	allAnswer := len(v.Nodes) > 0 && len(v.Select(Node.Answers)) == len(v.Nodes)
+	if allAnswer {
+		return rest.After(look)
+	}
+	return rest.AfterSilence(look)
 }

@@ -16,7 +16,7 @@ func (r *Rest) After(look time.Duration) time.Duration {
 // bootingRest limits the pause while machines are starting.
 const bootingRest = 3 * time.Second
 
-// AfterSilence is [Rest.After] for a look in which some nodes may not have answered. Waiting for them has cost the others
+// AfterSilence is [Rest.After] for a look in which some nodes have not answered. Waiting for them has cost the others
 // nothing, so it counts as rest.
 func (r *Rest) AfterSilence(look time.Duration) time.Duration {
 	return max(min(r.After(look), bootingRest)-look, 0)

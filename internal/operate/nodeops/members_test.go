@@ -16,7 +16,7 @@ import (
 // The test checks only a least time, so a busy machine cannot make it fail.
 func TestNodeThatAnswersSlowlyGetsARestBetweenSurveys(t *testing.T) {
 	const work = 100 * time.Millisecond
-	asked := make(chan time.Time, 2)
+	asked := make(chan time.Time, 3)
 	survey := func(context.Context, *worker.Call, messages.SurveyParameters) (messages.Survey, error) {
 		asked <- time.Now()
 		time.Sleep(work)
@@ -26,7 +26,8 @@ func TestNodeThatAnswersSlowlyGetsARestBetweenSurveys(t *testing.T) {
 	n := site.Start("node-1", worker.Handlers{operator.Survey: worker.Handle(survey)})
 	r := Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Minute, Pace: time.Millisecond}
 
-	must.Get(r.await(t.Context(), site.Client(n, operator.Operator), func(messages.Survey) bool { return len(asked) == 2 }))
+	must.Get(r.await(t.Context(), site.Client(n, operator.Operator), func(messages.Survey) bool { return len(asked) == 3 }))
+	<-asked // One slow answer is no sign of a slow node.
 	first := <-asked
 	second := <-asked
 	if rest := second.Sub(first) - work; rest < 4*work {

@@ -47,8 +47,7 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 		if err != nil {
 			return err
 		}
-		pause := rest.AfterSilence(time.Since(began))
-		nextLook = time.Now().Add(pause)
+		nextLook = time.Now().Add(v.RestAfter(&rest, time.Since(began)))
 		a, err = p.examineAll(ctx, v, left, signings)
 		if err != nil {
 			return err

@@ -58,8 +58,9 @@ func (m *machine) checkDiskToErase(ctx context.Context, f install.Finding) error
 		return err
 	}
 	if c := m.diskConfig(f); c != nil && !node.Templated(c.ClusterAddr) && len(m.members) == 0 {
-		return hints.With(fmt.Errorf("its disk has the node at %s, and no node answers that could say whether that is a member", node.Host(c.ClusterAddr)),
-			misplacedDisk+"; if you need that node no longer, give this machine its cluster_addr for this command")
+		host := node.Host(c.ClusterAddr)
+		return hints.With(fmt.Errorf("its disk has the node at %s, and no node answers that could say whether that is a member", host),
+			misplacedDisk+"; if you no longer need that node, give "+m.Name+" the address "+host+" in the inventory for this command")
 	}
 	if other := m.possibleOwner(runs); other != nil {
 		return hints.With(errors.New("its disk does not say whose node it has, and it may be that of "+other.Name),
