@@ -34,8 +34,8 @@ func need(t *testing.T, programs ...string) {
 	}
 }
 
-// The packages hold the same files and nothing that runs by itself, their formats' own checkers find nothing, two of one
-// source are the same, and on a bare Debian the one installs and the program says what it finds.
+// The packages hold the same files and no script but packaging/preinstall, their formats' own checkers find nothing, two of
+// one source are the same, and on a bare Debian the one installs and the program says what it finds.
 func TestPackages(t *testing.T) {
 	need(t, "lintian", "rpm", "mmdebstrap", "dpkg-deb")
 	output(t, nil, "make", "build")
@@ -64,11 +64,11 @@ func TestPackages(t *testing.T) {
 	if says := output(t, nil, "rpm", "--checksig", "--nosignature", rpm); !strings.Contains(says, "digests OK") {
 		t.Errorf("rpm: %s", says)
 	}
-	if says := output(t, nil, "rpm", "-qp", "--scripts", "--triggers", rpm); says != "" {
-		t.Errorf("the rpm runs something: %s", says)
+	if says := output(t, nil, "rpm", "-qp", "--scripts", "--triggers", rpm); !strings.HasPrefix(says, "preinstall scriptlet") || strings.Count(says, "scriptlet") != 1 {
+		t.Errorf("the rpm must run only the check before its installation: %s", says)
 	}
-	if says := output(t, nil, "dpkg-deb", "--info", deb); regexp.MustCompile(`(?m)(preinst|postinst|prerm|postrm)`).MatchString(says) {
-		t.Errorf("the deb runs something: %s", says)
+	if says := output(t, nil, "dpkg-deb", "--info", deb); !slices.Equal(regexp.MustCompile(`preinst|postinst|prerm|postrm`).FindAllString(says, -1), []string{"preinst"}) {
+		t.Errorf("the deb must run only the check before its installation: %s", says)
 	}
 	ours := strings.Fields(output(t, nil, "rpm", "-qpl", rpm))
 	var theirs []string
