@@ -9,9 +9,10 @@ default_lease_ttl     = "1h"
 max_lease_ttl         = "24h"
 
 storage "raft" {
-  path                   = "/var/lib/openbao"
-  node_id                = "30313233-3435-4637-b839-616263646566"
-  performance_multiplier = "1"
+  path                         = "/var/lib/openbao"
+  node_id                      = "30313233-3435-4637-b839-616263646566"
+  performance_multiplier       = "1"
+  autopilot_reconcile_interval = "2s"
 }
 
 listener "tcp" {
