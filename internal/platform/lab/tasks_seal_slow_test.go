@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -52,7 +53,7 @@ func (k *task) changeSeal() {
 // resolveHostName gives the later scripts the line in /etc/hosts that the page on the lab asks for.
 func (k *task) resolveHostName() {
 	k.types("{ cat /etc/hosts; echo 127.0.0.1 " + network.HostName + "; } >hosts")
-	k.wrapper = []string{"unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh"}
+	k.wrapper = nstest.CommandLine(nstest.Mount, "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
 }
 
 func (k *task) migrateStandby(name string) {
