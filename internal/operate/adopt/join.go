@@ -138,6 +138,16 @@ func (p *planner) storage() {
 	// A node's own default is 1.
 	p.node.block("raft", "").set(key, cmp.Or(strings.TrimLeft(s.take(key), "0"), serverDefaults["storage."+key])).from(s.name(key))
 	p.reportShorterLog(s)
+	p.reportEarlierVotes(s)
+}
+
+func (p *planner) reportEarlierVotes(storage *stanza) {
+	const key = "autopilot_reconcile_interval"
+	if storage.get(key) != "" {
+		return
+	}
+	p.find(Change, "storage.raft."+key, "On a node, autopilot acts each time that it has looked at the members, and by default only every 10s.",
+		"A new member gets its vote earlier, but still only after server_stabilization_time.")
 }
 
 // reportShorterLog does not keep the server's default, with which a new member can take itself for removed.
