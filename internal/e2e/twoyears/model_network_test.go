@@ -1,6 +1,7 @@
 package twoyears
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -145,7 +146,9 @@ func (n *machine) execute(here operator.Node, order operator.Order) []byte {
 	defer near.Close()
 	go w.Serve(context.Background(), far)
 	must.Get(near.Write(append(toJSON(order), '\n')))
-	return must.Get(io.ReadAll(near))
+	var answer bytes.Buffer
+	_ = operator.ReadEvents(io.TeeReader(near, &answer), func(operator.Event) error { return nil }) // The client sees a missing end.
+	return answer.Bytes()
 }
 
 // RoundTrip connects the node's agent to its own server.
