@@ -66,7 +66,8 @@ func (j *Joiner) stillInContact(ctx context.Context, own serverState, log *follo
 		return nil
 	}
 	err := j.contact(ctx, own)
-	log.confirmed, log.looks = index, 0
+	log.confirmed = index
+	log.looks = 0
 	if err != nil {
 		log.confirmed = 0
 	}
