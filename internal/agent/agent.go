@@ -120,7 +120,7 @@ type Agent struct {
 	rootTokenError once      // reading the counters of root tokens
 	newServer      once      // the server's version
 	joiner         *cluster.Joiner
-	serverStarted  uint64    // Unit.Started at the last tick
+	serverStarted  uint64    // Unit.Started when the server was last seen running
 	snapshotsAt    time.Time // time of the exported result of hostcheck snapshot
 	passed         bool      // result of the last verification
 	failedSince    time.Time // since when one of retriedUnits is known to have failed

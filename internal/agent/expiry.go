@@ -22,8 +22,7 @@ type dates struct {
 	support  time.Time
 	packages time.Time
 	// loaded is configure's list from when the running server started.
-	loaded        []expiry.Entry
-	serverStarted uint64
+	loaded []expiry.Entry
 }
 
 func (d *dates) update(change func()) {
@@ -40,18 +39,13 @@ func (a *Agent) expiring() []expiry.Entry {
 	return expiry.Limit(expiry.Evaluate(all, time.Now()))
 }
 
-// noteServerStart remembers which certificates a newly started server has read.
-func (a *Agent) noteServerStart(server Unit) {
-	a.dates.mu.Lock()
-	defer a.dates.mu.Unlock()
-	if !server.running() {
-		a.dates.loaded = nil
+// noteLoadedDates remembers which certificates a newly started server has read.
+func (a *Agent) noteLoadedDates() {
+	if a.Root == "" {
 		return
 	}
-	if a.Root != "" && server.Started != a.dates.serverStarted {
-		a.dates.serverStarted = server.Started
-		a.dates.loaded, _ = expiry.Read(filepath.Join(a.Root, expiry.ConfigurePath)) // The list reports the error.
-	}
+	loaded, _ := expiry.Read(filepath.Join(a.Root, expiry.ConfigurePath)) // The list reports the error.
+	a.dates.update(func() { a.dates.loaded = loaded })
 }
 
 // configuredDates completes what configure has recorded.

@@ -132,7 +132,7 @@ func JoinOptions(id node.Identity, product server.Product, addr, credentials str
 	}
 }
 
-// startOf returns a text that differs after each start of a unit, or "".
+// startOf returns a text that differs after each start of a unit, or "". [Unit.Started] counts anew in each boot.
 func startOf(ctx context.Context, unit string) string {
 	var systemd Systemd
 	defer systemd.Close()

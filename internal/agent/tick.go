@@ -27,7 +27,6 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	}
 	if serverErr == nil {
 		a.noteServerStart(server)
-		a.wakeJoinerAfterRestart(server)
 	}
 	last, fresh, err := a.gate.read()
 	if err != nil {
@@ -97,12 +96,20 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	return a.open(ctx, gate, server)
 }
 
-// wakeJoinerAfterRestart keeps the joiner from reporting the previous server until its next attempt.
-func (a *Agent) wakeJoinerAfterRestart(server Unit) {
-	if a.joiner != nil && server.Started != a.serverStarted {
-		a.joiner.ServerRestarted()
+// noteServerStart ends what the agent knows of the previous server.
+func (a *Agent) noteServerStart(server Unit) {
+	if !server.running() {
+		a.dates.update(func() { a.dates.loaded = nil })
+		return
+	}
+	if server.Started == a.serverStarted {
+		return
 	}
 	a.serverStarted = server.Started
+	a.noteLoadedDates()
+	if a.joiner != nil {
+		a.joiner.ServerRestarted()
+	}
 }
 
 // safe reports whether a server may run on the host of a report, which may be nil.

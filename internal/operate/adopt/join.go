@@ -146,7 +146,7 @@ func (p *planner) reportEarlierVotes(storage *stanza) {
 	if storage.get(key) != "" {
 		return
 	}
-	p.find(Change, "storage.raft."+key, "On a node, autopilot acts each time that it has looked at the members, and by default only every 10s.",
+	p.find(Change, "storage.raft."+key, "The server's default is 10s. A node uses autopilot_update_interval instead, which is 2s by default.",
 		"A new member gets its vote earlier, but still only after server_stabilization_time.")
 }
 

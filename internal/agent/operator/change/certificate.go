@@ -131,7 +131,7 @@ func (o *operation) replaceCertificate(ctx context.Context, order configure.Orde
 			return "", fmt.Errorf("the node has the certificate, but its server does not start: %w", err)
 		}
 	}
-	if err := o.awaitCertificate(ctx); err != nil {
+	if err := o.awaitCertificate(ctx, o.Limits.Back); err != nil {
 		return "", err
 	}
 	chain, err := certificates.Parse(after.Current)
@@ -193,10 +193,10 @@ func (o *operation) continueBoot(ctx context.Context) error {
 }
 
 // awaitCertificate waits until a running server presents the certificate that configure has written.
-func (o *operation) awaitCertificate(ctx context.Context) error {
+func (o *operation) awaitCertificate(ctx context.Context, limit time.Duration) error {
 	j, err := o.Joiner()
 	if err != nil {
 		return err
 	}
-	return wait.Every(o.Limits.Pace).For(o.Limits.Back).Retry(ctx, func() error { return o.presentsNewCertificate(ctx, j) })
+	return wait.Every(o.Limits.Pace).For(limit).Retry(ctx, func() error { return o.presentsNewCertificate(ctx, j) })
 }

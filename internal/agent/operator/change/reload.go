@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -200,10 +199,8 @@ func (r *reloading) apply(ctx context.Context) error {
 // settle returns when the condition of the server shows whether it is still in contact with its cluster.
 func (r *reloading) settle(ctx context.Context) {
 	j, err := r.Joiner()
-	if err == nil { // The signal must have taken effect.
-		err = wait.Every(r.Limits.Pace).For(r.Limits.Settle).Retry(ctx, func() error { return r.presentsNewCertificate(ctx, j) })
-	}
-	if err == nil && j.StoresWrite(ctx) {
+	hasTakenSignal := err == nil && r.awaitCertificate(ctx, r.Limits.Settle) == nil
+	if hasTakenSignal && j.StoresWrite(ctx) {
 		return
 	}
 	r.call.Progress("the server has not proven its contact by a write; watching it for %s", r.Limits.Settle)

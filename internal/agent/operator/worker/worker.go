@@ -113,15 +113,9 @@ func (w Worker) execute(ctx context.Context, call *Call) (any, error) {
 	case op.IsPolled():
 		call.watchForNextOrder(cancel)
 	case !call.changes:
-		go func() {
-			_, _ = io.Copy(io.Discard, call.conn) // returns when the listener closes the connection
-			cancel()
-		}()
+		call.watchForEnd(cancel)
 	case !op.Uploads():
-		go func() {
-			_, _ = io.Copy(io.Discard, call.conn)
-			call.lostClient.Store(true)
-		}()
+		call.watchForEnd(func() { call.lostClient.Store(true) })
 	}
 	return handler(ctx, call)
 }
@@ -135,6 +129,14 @@ func (c *Call) readOrder() error {
 	}
 	c.Upload = c.input
 	return operator.Decode(line, &c.Order)
+}
+
+// watchForEnd calls closed when the listener closes the connection.
+func (c *Call) watchForEnd(closed func()) {
+	go func() {
+		_, _ = io.Copy(io.Discard, c.conn)
+		closed()
+	}()
 }
 
 // watchForNextOrder calls closed if the listener closes the connection instead.
