@@ -19,17 +19,13 @@ import (
 
 // awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
 func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
-	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skipsSilent(v)) })
+	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skips{silentNodes: skipsSilent(v)}) })
 }
 
-// awaitFirstStep does not wait for the votes of the standbys, because autopilot grants them only after ten seconds. The
-// first backup and its test fill that time, and [up.awaitVotesStep] follows them.
+// awaitFirstStep does not wait for the votes of the standbys, because autopilot grants them only after ten seconds. A
+// backup and its test fill that time, and [up.awaitVotesStep] follows them.
 func (u *up) awaitFirstStep() clusterdir.Step {
-	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string {
-		return slices.DeleteFunc(u.unsettled(v, false), func(reason string) bool {
-			return slices.ContainsFunc(v.Select(awaitsVote), func(n clusterdir.Node) bool { return reason == nodeReason(v, n) })
-		})
-	})
+	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skips{votes: true}) })
 }
 
 // awaitsVote reports whether a standby has come to the last state of its join, which follows its verification.
@@ -38,7 +34,7 @@ func awaitsVote(n clusterdir.Node) bool {
 }
 
 func (u *up) awaitVotesStep() clusterdir.Step {
-	return u.stepUntil("Wait until the members vote.", func(v clusterdir.View) []string { return u.unsettled(v, false) })
+	return u.stepUntil("Wait until the standbys have become voters.", func(v clusterdir.View) []string { return u.unsettled(v, skips{}) })
 }
 
 // stepUntil waits until there is no reason to, and then opens the lease if the cluster allows that.
@@ -70,7 +66,7 @@ func (u *up) stepUntil(title string, reasonsToWait func(clusterdir.View) []strin
 // awaitAllStep precedes a removal. Otherwise the members would leave while their successors are sealed, and have no data.
 func (u *up) awaitAllStep() clusterdir.Step {
 	return clusterdir.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
-		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, false) })
+		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, skips{}) })
 		if err != nil {
 			return err
 		}
@@ -98,11 +94,14 @@ func (u *up) awaitTitle() string {
 
 const noneServes = "no node serves"
 
+// skips is what a step does not wait for.
+type skips struct{ silentNodes, votes bool }
+
 // unsettled says what the nodes lack, unless that is only the shares of other holders, a recovery key or a replacement.
-func (o *observer) unsettled(v clusterdir.View, skipsSilent bool) []string {
+func (o *observer) unsettled(v clusterdir.View, skip skips) []string {
 	var reasons []string
 	started := len(v.Nodes) - len(v.Select(v.IsDismissed))
-	if size := o.Provider.Cluster().Size; started < size && !skipsSilent {
+	if size := o.Provider.Cluster().Size; started < size && !skip.silentNodes {
 		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", started, size))
 	}
 	needsPeople := func(n clusterdir.Node) bool {
@@ -118,7 +117,7 @@ func (o *observer) unsettled(v clusterdir.View, skipsSilent bool) []string {
 		case n.AwaitsHolders() && !o.unsealer.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case v.IsDismissed(n) && v.Serves():
-		case skipsSilent && !n.Answers():
+		case skip.silentNodes && !n.Answers(), skip.votes && awaitsVote(n):
 		default:
 			reasons = append(reasons, nodeReason(v, n))
 		}

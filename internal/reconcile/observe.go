@@ -62,7 +62,7 @@ func (o *observer) observe(ctx context.Context, v clusterdir.View, digest string
 	}
 	seen.shares, seen.shareCopies = o.unsealer.loadShares(ctx, v)
 	seen.hasShareWork = o.unsealer.hasWork(v)
-	seen.unsettled = o.unsettled(v, false)
+	seen.unsettled = o.unsettled(v, skips{})
 	return seen, nil
 }
 

@@ -53,7 +53,7 @@ var phases = []struct {
 	{(*planner).removeMachines, changing},
 	{(*planner).update, changing}, // A changed node.hcl may need the new image, so the reload follows the rollout.
 	{(*planner).backUp, changing | reviving},
-	{(*planner).awaitFirstVotes, changing},
+	{(*planner).awaitVotes, changing},
 	{(*planner).keepImage, changing},
 }
 
@@ -184,12 +184,13 @@ func (p *planner) shrinksInventory() bool {
 
 func (p *planner) changesAfterWait() bool { return p.rollsOutLast() || len(p.machines.Remove) > 0 }
 
-// postponesVotes reports whether a first start has work to do while its standbys wait for their votes.
+// postponesVotes reports whether a backup can fill the time in which new standbys wait for their votes.
 func (p *planner) postponesVotes() bool {
-	return !p.established && p.Provider.Cluster().Size > 1 && len(p.backups) > 0 && !p.changesAfterWait()
+	hasNewStandbys := p.Provider.Cluster().Size > 1 && (!p.established || p.machines.startsMachines())
+	return hasNewStandbys && len(p.backups) > 0 && !p.changesAfterWait()
 }
 
-func (p *planner) awaitFirstVotes() []Action {
+func (p *planner) awaitVotes() []Action {
 	if !p.postponesVotes() {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -126,7 +127,7 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"sealed shrink":        "Wait Take Remove",
 
 		"dead overdue":      "Copy Wait",
-		"dead overdue grow": "Bake Install Wait Copy",
+		"dead overdue grow": "Bake Install Wait Copy Wait",
 		"sealed overdue":    "Wait Copy",
 
 		"stranded":                       "blocked",
@@ -216,7 +217,7 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 				u.unsealer.starts.Record(&holder.Target{Status: *n.Status})
 			}
 		}
-		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {
+		if reasons := u.unsettled(v, skips{silentNodes: c.isLost}); c.waits != (len(reasons) > 0) {
 			t.Errorf("%+v: the reasons to wait are %q", c, reasons)
 		}
 	}
@@ -269,7 +270,7 @@ func TestNoNodeCountsAsAVoterWhileNobodyHasTheListOfMembers(t *testing.T) {
 	for _, n := range v.Nodes {
 		n.Status.Members = nil
 	}
-	if reasons := newUp(t, "alice").unsettled(v, false); len(reasons) != len(v.Nodes) {
+	if reasons := newUp(t, "alice").unsettled(v, skips{}); len(reasons) != len(v.Nodes) {
 		t.Errorf("the reasons to wait are %q", reasons)
 	}
 }
@@ -324,5 +325,20 @@ func TestDryRunDoesNotCountCopiesForThisComputer(t *testing.T) {
 		if len(p.actions) != test.want {
 			t.Errorf("%s: the steps are %q", name, p.titles())
 		}
+	}
+}
+
+func TestFirstWaitSkipsOnlyTheVotesOfVerifiedStandbys(t *testing.T) {
+	v := viewOf("active", "standby", "standby")
+	for i, state := range map[int]cluster.State{1: cluster.Listed, 2: cluster.Judge} {
+		v.Nodes[i].Status.Join = &operator.JoinStatus{State: string(state)}
+		v.Nodes[0].Status.Members.List[i].Voter = false
+	}
+	u := newUp(t, "alice")
+	if reasons := u.unsettled(v, skips{}); len(reasons) != 2 {
+		t.Errorf("the last wait has the reasons %q", reasons)
+	}
+	if reasons := u.unsettled(v, skips{votes: true}); len(reasons) != 1 || !strings.HasPrefix(reasons[0], "c: ") {
+		t.Errorf("the first wait has the reasons %q", reasons)
 	}
 }

@@ -176,7 +176,7 @@ func TestBackgroundUnsealerUsesTheViewsOfTheRunningStep(t *testing.T) {
 func TestNodeThatWasUnsealedInTheBackgroundDoesNotEndTheWaitAsSealed(t *testing.T) {
 	u := newUp(t, "alice")
 	must.Get(u.unsealer.remember(viewOf("active", "standby", "standby"), nil))
-	if len(u.unsettled(viewOf("active", "standby", "sealed"), false)) == 0 {
+	if len(u.unsettled(viewOf("active", "standby", "sealed"), skips{})) == 0 {
 		t.Error("the wait ends with the older view")
 	}
 }

@@ -51,7 +51,7 @@ func (u *up) plannerFor(v clusterdir.View) *planner {
 
 // plan first observes what follows from the view, which a test may have changed.
 func (u *up) plan(p *planner) *plan {
-	p.unsettled = u.unsettled(p.view, false)
+	p.unsettled = u.unsettled(p.view, skips{})
 	p.hasShareWork = u.unsealer.hasWork(p.view)
 	return p.plan()
 }
