@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -44,37 +43,13 @@ type program struct{ binary, root string }
 
 // TestUpgrade replaces three servers by those of the next release while a client writes and reads. Then a server of the old release may not join any more.
 func TestUpgrade(t *testing.T) {
-	previousVault := "1.21.4"
-	if servertest.IsMinimal(os.Getenv(servertest.Vault)) {
-		previousVault = "1.20.4"
-	}
-	for _, tt := range []struct{ product, previous string }{{"vault", previousVault}, {"openbao", "2.5.5"}} {
-		t.Run(tt.product, func(t *testing.T) {
-			to := servertest.Binary(t, servertest.Products[tt.product])
-			from := os.Getenv(previousVariable(tt.product))
-			if from == "" {
-				from = download(t, tt.product, tt.previous)
-			}
-			upgrade(t, tt.product == "openbao", program{from, oldRoot}, program{to, newRoot})
+	for _, product := range []string{"vault", "openbao"} {
+		t.Run(product, func(t *testing.T) {
+			to := servertest.Binary(t, servertest.Products[product])
+			from := servertest.Previous(t, product)
+			upgrade(t, product == "openbao", program{from, oldRoot}, program{to, newRoot})
 		})
 	}
-}
-
-func previousVariable(product string) string { return strings.ToUpper(product) + "_PREVIOUS_BINARY" }
-
-// download returns the official program of a release, or else that of conda-forge. It skips the test without both.
-func download(t *testing.T, product, version string) string {
-	file := filepath.Join(t.TempDir(), product)
-	var failures []byte
-	for _, source := range []string{"official", "conda"} {
-		out, err := exec.CommandContext(t.Context(), "../../../tools/"+source, product, version, file).CombinedOutput()
-		if err == nil {
-			return file
-		}
-		failures = append(failures, out...)
-	}
-	t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set, and %s %s cannot be downloaded: %s", previousVariable(product), product, version, failures)
-	return ""
 }
 
 func upgrade(t *testing.T, openbao bool, from, to program) {

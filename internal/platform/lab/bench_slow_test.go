@@ -4,14 +4,12 @@ package lab
 
 import (
 	"bufio"
-	"context"
 	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -169,12 +167,14 @@ func (l *timedLab) live(report func(operation, cost)) {
 		if o.prepare != nil {
 			o.prepare(l)
 		}
-		stopClients := func() string { return "" }
+		var c cost
+		measure := func() { c = l.measure(o.script) }
 		if o.hasClients {
-			stopClients = l.startClient()
+			sent, failed := l.writeDuring(measure)
+			c.remark = fmt.Sprintf(", in which %d of %d requests fail", failed, sent)
+		} else {
+			measure()
 		}
-		c := l.measure(o.script)
-		c.remark = stopClients()
 		report(o, c)
 	}
 }
@@ -228,18 +228,6 @@ func (l *timedLab) loseCluster() {
 	l.types("imagebuild snapshot take try --yes; imagebuild snapshot fetch try; imagebuild lab remove try --yes")
 }
 
-// client returns Vault's own client with its defaults, as an admin.
-func (l *timedLab) client() *api.Client {
-	variables := l.types(quiet + login + `printf '%s\n' "$VAULT_ADDR" "$VAULT_CACERT" "$VAULT_TLS_SERVER_NAME" "$VAULT_TOKEN"`)
-	values := strings.Split(variables, "\n")
-	config := api.DefaultConfig()
-	config.Address = values[0]
-	must.NoError(l.t, config.ConfigureTLS(&api.TLSConfig{CACert: values[1], TLSServerName: values[2]}))
-	client := must.Get(api.NewClient(config))
-	client.SetToken(values[3])
-	return client
-}
-
 // writeSecrets writes secrets of 10 kB, which hardly compress.
 func writeSecrets(t testing.TB, client *api.Client, count int) {
 	var writers errgroup.Group
@@ -255,26 +243,4 @@ func writeSecrets(t testing.TB, client *api.Client, count int) {
 		})
 	}
 	must.NoError(t, writers.Wait())
-}
-
-// startClient writes ten times a second, until the result is called. That says how many requests have failed.
-func (l *timedLab) startClient() (stop func() string) {
-	client := l.client()
-	ctx, cancel := context.WithCancel(l.t.Context())
-	var writer sync.WaitGroup
-	sent, failed := 0, 0
-	writer.Go(func() {
-		for range wait.Every(100 * time.Millisecond).Attempts(ctx) {
-			sent++
-			if _, err := client.KVv2("secret").Put(l.t.Context(), "counter", map[string]any{"value": sent}); err != nil {
-				l.t.Log(err)
-				failed++
-			}
-		}
-	})
-	return func() string {
-		cancel()
-		writer.Wait()
-		return fmt.Sprintf(", in which %d of %d requests fail", failed, sent)
-	}
 }
