@@ -24,7 +24,8 @@ type AppArmorProfile struct {
 	Source string `yaml:"source" json:"source"` // the profile in apparmor.d(5) syntax, without includes
 }
 
-// AppArmorDir contains the sources and compiled policies: NAME.profile and NAME.policy.
+// AppArmorDir contains the sources and compiled policies: NAME.profile and NAME.policy. The links in its
+// directory enabled select the policies that are loaded.
 const AppArmorDir = "/usr/lib/strongroom/apparmor"
 
 const (
@@ -56,7 +57,7 @@ func (p *AppArmorProfile) Validate() error {
 	return r.err()
 }
 
-// stem is the common name of source, policy and unit instance.
+// stem is the common name of source and policy.
 func (p *AppArmorProfile) stem() string {
 	sum := sha256.Sum256([]byte(p.Source))
 	return p.Name + "-" + hex.EncodeToString(sum[:8])
@@ -66,10 +67,11 @@ func (p *AppArmorProfile) stem() string {
 func (p *AppArmorProfile) Policy() string { return AppArmorDir + "/" + p.stem() + ".policy" }
 
 func (p *AppArmorProfile) Render(control.Profile) ([]overlay.Fragment, error) {
-	unit := "strongroom-apparmor@" + p.stem() + ".service"
+	const loader = "strongroom-apparmor.service"
 	return []overlay.Fragment{
 		overlay.File(AppArmorDir+"/"+p.stem()+".profile", p.Source),
-		overlay.Symlink("/usr/lib/systemd/system/sysinit.target.wants/"+unit, "../strongroom-apparmor@.service"),
+		overlay.Symlink(AppArmorDir+"/enabled/"+p.Name, "../"+p.stem()+".policy"),
+		overlay.Symlink("/usr/lib/systemd/system/sysinit.target.wants/"+loader, "../"+loader),
 	}, nil
 }
 
