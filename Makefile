@@ -209,7 +209,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
 # Packages with benchmarks. Those that take long run once, in this order.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/image/inspect ./internal/platform/lab
+ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/platform/lab
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern
@@ -222,7 +222,7 @@ bench-pattern:
 		exit 64
 
 .PHONY: bench
-bench: bench-pattern deps plugin ## measure nodes under load, checks, a bake, snapshots and parsers, in under an hour (BENCH=Hardening for some)
+bench: bench-pattern deps plugin ## measure operations, nodes under load, checks, a bake and parsers, in under an hour (BENCH=Hardening for some)
 	@tools/build goss
 	@mkdir -p .build && rm -f '$(FIGURES).new' '$(FIGURES).failed'
 	@# A failed benchmark neither stops the others nor hides the table.

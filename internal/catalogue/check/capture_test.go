@@ -16,6 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
+// recordedNode is what `hostcheck capture` wrote on a booted node.
+const recordedNode = "../../../cmd/hostcheck/testdata/node-boot.json"
+
 // TestEveryCheckCanFailOnARecordedNode is TestEveryCheckCanFail over the recording of a node that was booted: what
 // passes there is broken there. It runs with the boots, since a recording ages: one that is older than the catalogue has no
 // answer to a new question, and is made again by `make fixtures`.

@@ -28,26 +28,21 @@ func BenchmarkHardening(b *testing.B) {
 		return
 	}
 	var sides []*side
-	for _, c := range r.startAll() {
+	for _, c := range []*cluster{r.startHardened(production), r.startDefault(), r.startPlain()} {
 		// No token expires, which would take the processors from the other clusters.
 		sides = append(sides, c.side(loadtest.Prepare(b, c.root, time.Hour)))
 	}
-	compareClusters(b, "", sides)
-}
-
-// startAll returns the nodes, the default install and the plain servers.
-func (r *room) startAll() []*cluster {
-	return []*cluster{r.startHardened(production), r.startDefault(), r.startPlain()}
+	compareClusters(b, sides)
 }
 
 func (c *cluster) side(work loadtest.Workload) *side {
 	return newSide(c.name, c.root, work, c.nodes[0].ProcessorTimes)
 }
 
-func compareClusters(b *testing.B, condition string, sides []*side) {
+func compareClusters(b *testing.B, sides []*side) {
 	nodes, standard, plain := sides[0], sides[1], sides[2]
 	rows := func(request string) []benchtest.Row {
-		of := fmt.Sprint(" a ", request, condition)
+		of := " a " + request
 		return []benchtest.Row{
 			nodes.compare(standard, request, "processor time for"+of, processorTime, goalBesideDefault),
 			nodes.compare(plain, request, "processor time for"+of, processorTime, goalBesidePlain),
