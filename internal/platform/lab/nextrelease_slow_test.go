@@ -3,6 +3,8 @@
 package lab
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -19,12 +21,13 @@ func TestUpgradeToTheNextRelease(t *testing.T) {
 
 	u.types("mv next bin/vault")
 	sent, failed := u.writeDuring(func() { u.types(up+" --update", "in place, and reboot", "serves with 3 of 3 nodes") })
-	t.Logf("%d of %d requests have failed", failed, sent)
-	if failed > 0 {
-		t.Fail()
+	if failed > 0 || sent == 0 {
+		t.Errorf("%d of %d requests have failed", failed, sent)
 	}
-	u.types(`release=$(vault version | sed -E 's/^[^ ]+ v([^ ]+).*/\1/')
-		test "$(imagebuild status try | grep -c " pass  *$release ")" = 3`)
+	next := regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(u.types("vault version"))
+	if status := u.types("imagebuild status try || test $? = 2"); strings.Count(status, "pass     "+next) != 3 {
+		t.Errorf("not all nodes run %s", next)
+	}
 	u.types(getSecret, "example")
 	u.types(upToDate)
 }
