@@ -154,6 +154,26 @@ func TestOlderPatchReleaseAndNewerStandbyAreAdmitted(t *testing.T) {
 	}
 }
 
+func TestOpenBaoThatCannotForwardToTheActiveNodeIsRefused(t *testing.T) {
+	for _, c := range []struct {
+		server, from, to string
+		isRefused        bool
+	}{
+		{"openbao", "2.5.5", "2.6.0", true},
+		{"openbao", "2.4.4", "2.6.2", true},
+		{"openbao", "2.5.5", "2.6.3", false},
+		{"openbao", "2.5.5", "2.7.0", false},
+		{"openbao", "2.6.0", "2.6.2", false},
+		{"openbao", "2.4.4", "2.5.5", false},
+		{"vault", "2.5.5", "2.6.2", false},
+	} {
+		members := []Member{{ID: "n1", Active: true, Release: c.from}}
+		if err := (Target{Server: c.server, Release: c.to}).Admits(Cluster{Members: members}); (err != nil) != c.isRefused {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 // The first node that does not come up as it should is the last that is replaced.
 func TestStops(t *testing.T) {
 	joins := func(n Node) func(*played) error {

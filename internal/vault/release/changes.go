@@ -19,6 +19,10 @@ var (
 	RootAfterLogin = Change{"openbao", Version{2, 6, 0},
 		"Root tokens are generated at `sys/generate-root-token`, after a login.",
 		"The alert for root tokens covers this path too."}
+	// https://github.com/openbao/openbao/issues/3899
+	ForwardsToOlder = Change{"openbao", Version{2, 6, 3},
+		"A standby forwards requests to an active node of 2.5 again, which 2.6.0 to 2.6.2 cannot.",
+		"`up` refuses to upgrade a cluster from an earlier line to those three releases."}
 	SealPlugins = Change{"openbao", Version{2, 7, 0},
 		"The seals `awskms`, `azurekeyvault`, `gcpckms`, `ocikms` and `pkcs11` are plugins.",
 		"The image must contain the seal's plugin."}
@@ -47,6 +51,7 @@ var Changes = []Change{
 		"`sys/generate-root` is off by default, also after a login.",
 		"Before 2.6, only `imagebuild node recover generate-root` lets the key holders generate a root token."},
 	RootAfterLogin,
+	ForwardsToOlder,
 	SealPlugins,
 }
 
