@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -78,5 +79,28 @@ func TestContactWithoutToken(t *testing.T) {
 	err := joinerOf(t, own, id).Once(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "cluster port refuses the connection to 127.0.0.9:1") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestStandbyThatCannotForwardToANewerReleaseAsksItDirectly(t *testing.T) {
+	for version, isAsked := range map[string]bool{"2.6.6": true, "2.5.6": false} {
+		t.Run(version, func(t *testing.T) {
+			own, leader, id := pair(t)
+			standby := fakeHealth(true, false)
+			standby["standby"] = true
+			standby["version"] = "2.5.5"
+			own.answers["sys/health"] = standby
+			own.answers["sys/leader"] = object{"leader_address": leader.url}
+			own.answers[quorum.LockPath] = []any{http.StatusTemporaryRedirect, object{}}
+			leader.answers["sys/health"].(object)["version"] = version
+			leader.answers[quorum.LockPath] = object{}
+			var lock object
+			if err := (activeNode{joinerOf(t, own, id, withAgentToken)}).Read(t.Context(), quorum.LockPath, &lock); err != nil {
+				t.Fatal(err)
+			}
+			if got := leader.count(quorum.LockPath); (got == 1) != isAsked {
+				t.Errorf("the active node has got %d requests", got)
+			}
+		})
 	}
 }

@@ -11,19 +11,6 @@ import (
 
 const lockHint = "enable the engine, vault secrets enable -path=strongroom -version=2 kv, and give the agents' token the policy strongroom-agent (see imagebuild help policies)"
 
-// activeNode sends requests with the agent's token through the local server, which forwards them.
-type activeNode struct{ j *Joiner }
-
-func (a activeNode) Read(ctx context.Context, path string, out any) error {
-	err := forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Read(ctx, path, a.j.Session.Reveal(), out) })
-	a.j.Session.renewIfRefused(err)
-	return err
-}
-
-func (a activeNode) Write(ctx context.Context, path string, body, out any) error {
-	return forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Write(ctx, path, a.j.Session.Reveal(), body, out) })
-}
-
 // departure returns this node's departure, which reports a step-down to done.
 func (j *Joiner) departure(done func(string)) *quorum.Removal {
 	return &quorum.Removal{
