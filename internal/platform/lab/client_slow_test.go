@@ -4,6 +4,8 @@ package lab
 
 import (
 	"context"
+	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -14,13 +16,15 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// client returns Vault's own client with its defaults, as an admin.
+// client returns Vault's own client with its defaults and the variables of an admin's login. Without the lab's proxy, a
+// redirect to a node's address would leave this computer.
 func (u *user) client() *api.Client {
-	variables := u.types(quiet + login + `printf '%s\n' "$VAULT_ADDR" "$VAULT_CACERT" "$VAULT_TLS_SERVER_NAME" "$VAULT_TOKEN"`)
+	variables := u.types(quiet + login + `printf '%s\n' "$VAULT_ADDR" "$VAULT_CACERT" "$VAULT_TLS_SERVER_NAME" "$VAULT_TOKEN" "$VAULT_PROXY_ADDR"`)
 	values := strings.Split(variables, "\n")
 	config := api.DefaultConfig()
 	config.Address = values[0]
 	must.NoError(u.t, config.ConfigureTLS(&api.TLSConfig{CACert: values[1], TLSServerName: values[2]}))
+	config.HttpClient.Transport.(*http.Transport).Proxy = http.ProxyURL(must.Get(url.ParseRequestURI(values[4])))
 	client := must.Get(api.NewClient(config))
 	client.SetToken(values[3])
 	return client
