@@ -65,7 +65,8 @@ type Removal struct {
 
 	key   Key[lock]
 	drain drain
-	// steppedDown is the last member that had to. The new active node calls it unhealthy until its first heartbeat.
+	// steppedDown is the last member that had to. The new active node calls it unhealthy until its first heartbeat,
+	// which OpenBao 2.5 cannot send to 2.6.
 	steppedDown string
 }
 
@@ -152,6 +153,9 @@ func (r *Removal) allowsWith(s State, holdings Holdings) error {
 		if err := s.SafeToDestroy(r.Member, r.Keep, holdings); err != nil {
 			return err
 		}
+	}
+	if r.steppedDown == r.Member {
+		s = s.withHealthy(r.Member)
 	}
 	return s.SafeToRemove(r.Member, r.Tolerate)
 }

@@ -174,6 +174,30 @@ func TestHolderThatWasFrozenDoesNotAct(t *testing.T) {
 	})
 }
 
+// OpenBao 2.5 sends no heartbeats to an active node of 2.6.
+func TestOnlyTheOthersMustBeHealthyAfterAStepDown(t *testing.T) {
+	for _, ids := range [][]string{three, {"a", "b", "c", "d"}} {
+		for _, silent := range [][]string{{"a"}, {"a", "c"}} {
+			atEveryPhase(t, ids, func(t *testing.T, c *quorumtest.Cluster, at string) {
+				upgrade := departure(c, "a")
+				upgrade.Does = "upgrading"
+				upgrade.StepDown = func(context.Context) error {
+					c.Change(func() {
+						c.Active = "b"
+						for _, id := range silent {
+							c.Server(id).Dies = time.Now().Add(-time.Minute)
+						}
+					})
+					return nil
+				}
+				if err := upgrade.Run(t.Context(), nothing); (err == nil) != (len(silent) == 1) {
+					t.Errorf("%s, of %s, %s are silent: %v", at, ids, silent, err)
+				}
+			})
+		}
+	}
+}
+
 func TestDepartureNeedsTheLock(t *testing.T) {
 	for _, status := range []int{http.StatusForbidden, http.StatusNotFound} {
 		c := quorumtest.New(three...)

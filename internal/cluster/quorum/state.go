@@ -48,6 +48,18 @@ func (s State) Find(id string) (Member, bool) {
 	return s.first(func(m Member) bool { return m.ID == id })
 }
 
+// withHealthy returns the state that the cluster would have if a voter were healthy.
+func (s State) withHealthy(id string) State {
+	s.Members = slices.Clone(s.Members)
+	for i, m := range s.Members {
+		if m.ID == id && m.Voter && !m.Healthy {
+			s.Members[i].Healthy = true
+			s.Tolerance++
+		}
+	}
+	return s
+}
+
 func (s State) leader() Member {
 	m, _ := s.first(func(m Member) bool { return m.Leader })
 	return m
