@@ -49,7 +49,11 @@ func (e Encrypted) compare(r *clusterdir.Run, lists []StatedRecipients) Differen
 	var all Differences
 	for _, stated := range lists {
 		if stated.lacksKey(public, private) {
-			all = append(all, stated.Differs(e.withoutKey, fmt.Sprintf("add %q to the list", cmp.Or(public.Present, private.Present)),
+			fix := fmt.Sprintf("add %q to the list", cmp.Or(public.Present, private.Present))
+			if stated.GainsPresent { // The list is complete only with the public file.
+				fix = fmt.Sprintf("restore %s from version control, or %s", r.Dir.Path(e.publicFile), fix)
+			}
+			all = append(all, stated.Differs(e.withoutKey, fix,
 				"the recipients of the %s lack the present key of %s", e.what, r.Dir.Path(e.privateFile)))
 		}
 		all = append(all, stated.retiredKeys(public)...)
