@@ -22,7 +22,7 @@ controls:
     rationale: >
       The worker that reads the journal can start journalctl and no other program. The worker that probes can read
       only the list of destinations, the proxy's settings and the CA certificates. Neither can write a file.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     resources:
       - apparmor_profile:

@@ -50,7 +50,7 @@ controls:
     rationale: >
       With the profile, an attacker who controls ${server.name}'s process cannot start programs, read system files
       other than those listed here, or access other processes. The unit does not start without the profile.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     needs: kernel
     resources:
@@ -163,7 +163,7 @@ controls:
       hostcheck runs as root, because systemd and the kernel give the required information to root only. Its
       profile lets it inspect the host, but not read ${server.name}'s data, audit log or TLS key, and it can write
       only its own report.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     resources:
       - apparmor_process: {unit: self, profile: hostcheck}

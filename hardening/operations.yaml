@@ -65,7 +65,7 @@ controls:
     rationale: >
       The unit that restarts, reloads and recovers a node uses the network, but cannot read ${server.name}'s data. The
       unit that copies and deletes that data has no network, and cannot reach systemd.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     resources:
       - apparmor_profile:
@@ -189,7 +189,7 @@ controls:
     rationale: >
       The unit that stages an image can write to the disk. It has no network, cannot reach systemd, and can open neither
       ${server.name}'s files nor an unlocked data partition.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {slots: "2"}
     resources:
       - apparmor_profile:

@@ -41,7 +41,7 @@ controls:
     rationale: >
       The listener can read only its own settings and key, and the worker that reports the status can read neither
       ${server.name}'s data nor any key. The listener does not start without its profile.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     needs: kernel
     resources:

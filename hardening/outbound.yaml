@@ -40,7 +40,7 @@ controls:
     rationale: >
       The resolver parses the answers of DNS servers and can change the firewall. It can read only the allowed names and
       the lists of DNS and time servers, and can neither write a file nor start a program.
-    fix: ${layout.rebuild}; strongroom-apparmor.service loads the profiles at boot that were compiled when the image was baked
+    fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
     resources:
       - apparmor_profile:

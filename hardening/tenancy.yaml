@@ -78,7 +78,7 @@ controls:
             - hostcheck-upload-last.service
             - hostcheck-upload.path
             - hostcheck-upload.service
-            - strongroom-apparmor.service
+            - strongroom-apparmor@.service
             - strongroom-data.service
             - strongroom-directories.service
             - strongroom-grow.service

@@ -3,6 +3,7 @@ package systemd_test
 import (
 	"io/fs"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -69,5 +70,14 @@ func TestMountsWaitForEveryAttemptAtPartitioning(t *testing.T) {
 	longest := timeSetting(t, units+"strongroom-data-disk.service", "TimeoutStartSec") + time.Duration(attempts)*attempt
 	if waits := timeSetting(t, units+"dev-disk-.device.d/50-strongroom.conf", "JobRunningTimeoutSec"); waits <= longest {
 		t.Errorf("the mounts give up after %s, but systemd-repart may not start until %s have passed", waits, longest)
+	}
+}
+
+func TestPoliciesAreLoadedAfterTheFirstUnitsThatHaveATimeLimit(t *testing.T) {
+	after := strings.Fields(setting(t, "usr/lib/systemd/system/strongroom-apparmor@.service", "After"))
+	for _, name := range []string{"strongroom-partitions", "systemd-journald", "systemd-modules-load", "systemd-sysctl", "systemd-udevd"} {
+		if !slices.Contains(after, name+".service") {
+			t.Errorf("the policies are loaded while %s.service starts", name)
+		}
 	}
 }

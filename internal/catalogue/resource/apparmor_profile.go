@@ -24,8 +24,7 @@ type AppArmorProfile struct {
 	Source string `yaml:"source" json:"source"` // the profile in apparmor.d(5) syntax, without includes
 }
 
-// AppArmorDir contains the sources and compiled policies: NAME.profile and NAME.policy. The links in its
-// directory enabled select the policies that are loaded.
+// AppArmorDir contains the sources and compiled policies: NAME.profile and NAME.policy.
 const AppArmorDir = "/usr/lib/strongroom/apparmor"
 
 const (
@@ -57,7 +56,7 @@ func (p *AppArmorProfile) Validate() error {
 	return r.err()
 }
 
-// stem is the common name of source and policy.
+// stem is the common name of source, policy and unit instance.
 func (p *AppArmorProfile) stem() string {
 	sum := sha256.Sum256([]byte(p.Source))
 	return p.Name + "-" + hex.EncodeToString(sum[:8])
@@ -67,11 +66,10 @@ func (p *AppArmorProfile) stem() string {
 func (p *AppArmorProfile) Policy() string { return AppArmorDir + "/" + p.stem() + ".policy" }
 
 func (p *AppArmorProfile) Render(control.Profile) ([]overlay.Fragment, error) {
-	const loader = "strongroom-apparmor.service"
+	unit := "strongroom-apparmor@" + p.stem() + ".service"
 	return []overlay.Fragment{
 		overlay.File(AppArmorDir+"/"+p.stem()+".profile", p.Source),
-		overlay.Symlink(AppArmorDir+"/enabled/"+p.Name, "../"+p.stem()+".policy"),
-		overlay.Symlink("/usr/lib/systemd/system/sysinit.target.wants/"+loader, "../"+loader),
+		overlay.Symlink("/usr/lib/systemd/system/sysinit.target.wants/"+unit, "../strongroom-apparmor@.service"),
 	}, nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
-	"path"
 	"strings"
 	"testing"
 
@@ -63,13 +62,13 @@ func TestAppArmorProfile(t *testing.T) {
 		t.Errorf("never compiled, at stage image: %s", got)
 	}
 	fragments, err := p.Render(control.Profile{})
-	if err != nil || len(fragments) != 3 || string(fragments[0].Content) != policyText {
+	if err != nil || len(fragments) != 2 || string(fragments[0].Content) != policyText {
 		t.Fatalf("%+v, %v", fragments, err)
 	}
-	// The three names are one: text, policy, and the link that has it loaded.
+	// The three names are one: text, policy, and the unit that loads it.
 	stem := strings.TrimSuffix(p.Policy(), ".policy")
-	if fragments[0].Path != stem+".profile" || path.Join(path.Dir(fragments[1].Path), fragments[1].Target) != p.Policy() {
-		t.Errorf("policy %s, text %s, link to %s", p.Policy(), fragments[0].Path, fragments[1].Target)
+	if fragments[0].Path != stem+".profile" || !strings.HasSuffix(fragments[1].Path, "@"+strings.TrimPrefix(stem, resource.AppArmorDir+"/")+".service") {
+		t.Errorf("policy %s, text %s, unit %s", p.Policy(), fragments[0].Path, fragments[1].Path)
 	}
 	other := policy()
 	other.Source = strings.Replace(policyText, "mr", "r", 1)
