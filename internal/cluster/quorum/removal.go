@@ -65,8 +65,8 @@ type Removal struct {
 
 	key   Key[lock]
 	drain drain
-	// steppedDown is the last member that had to. The new active node calls it unhealthy until its first heartbeat,
-	// which OpenBao 2.5 cannot send to 2.6.
+	// steppedDown is the last member that has stepped down. It counts as healthy, although the new active node says so
+	// only after a heartbeat, which OpenBao 2.5 cannot send to 2.6.
 	steppedDown string
 }
 
@@ -142,6 +142,9 @@ func (r *Removal) allowsWith(s State, holdings Holdings) error {
 			return err
 		}
 	}
+	if r.steppedDown == r.Member {
+		s = s.withHealthy(r.Member)
+	}
 	m, _ := s.Find(r.Member)
 	staysListed := r.Does != ""
 	mayBePromoted := !m.Voter && m.Healthy && !m.Spare()
@@ -153,9 +156,6 @@ func (r *Removal) allowsWith(s State, holdings Holdings) error {
 		if err := s.SafeToDestroy(r.Member, r.Keep, holdings); err != nil {
 			return err
 		}
-	}
-	if r.steppedDown == r.Member {
-		s = s.withHealthy(r.Member)
 	}
 	return s.SafeToRemove(r.Member, r.Tolerate)
 }

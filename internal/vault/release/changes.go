@@ -21,7 +21,7 @@ var (
 		"The alert for root tokens covers this path too."}
 	// https://github.com/openbao/openbao/issues/3899
 	ForwardsToOlder = Change{"openbao", Version{2, 6, 3},
-		"A standby forwards requests to an active node of 2.5 again, which 2.6.0 to 2.6.2 cannot.",
+		"A standby can forward requests to an active node of 2.5, unlike in 2.6.0 to 2.6.2.",
 		"`up` refuses to upgrade a cluster from an earlier line to those three releases."}
 	SealPlugins = Change{"openbao", Version{2, 7, 0},
 		"The seals `awskms`, `azurekeyvault`, `gcpckms`, `ocikms` and `pkcs11` are plugins.",
