@@ -538,3 +538,21 @@ func FuzzNTPResponse(f *testing.F) {
 		}
 	})
 }
+
+func TestUploadsToThreeMachinesFitIntoTheHostsQueue(t *testing.T) {
+	n := newNetwork(t)
+	g := newGuest(t, n, "node-1")
+	at := netip.AddrPortFrom(g.lease.Address, 9811)
+	listener := must.Get(gonet.ListenTCP(g.Stack, fullAddress(at), ipv4.ProtocolNumber))
+	defer listener.Close()
+	upload := must.Get(n.Dial(t.Context(), at))
+	defer upload.Close()
+	defer must.Get(listener.Accept()).Close()
+
+	g.cable.Cut()
+	must.NoError(t, upload.SetWriteDeadline(time.Now().Add(200*time.Millisecond)))
+	unacknowledged, _ := upload.Write(make([]byte, 8<<20)) // It ends at the deadline.
+	if frames := 3 * unacknowledged / mtu; frames > queueLength {
+		t.Errorf("they may send %d frames at once, and the queue holds %d", frames, queueLength)
+	}
+}

@@ -25,6 +25,17 @@ const nic tcpip.NICID = 1
 // hostMAC is a locally administered address, like those of the machines.
 var hostMAC = MAC{0x52, 0x54, 0x00, 0x00, 0x02, 0x02}
 
+// sendBuffer is small enough that the uploads of an image to five machines do not overflow a queue of [queueLength].
+const sendBuffer = 256 << 10
+
+var tcpOptions = []tcpip.SettableTransportProtocolOption{
+	// Without selective acknowledgements one lost frame costs a slow emulated guest a second.
+	new(tcpip.TCPSACKEnabled(true)),
+	// With its default, RACK, the stack can answer a burst of losses by one timeout after the other, for minutes.
+	new(tcpip.TCPRecovery(0)),
+	&tcpip.TCPSendBufferSizeRangeOption{Min: tcp.MinBufferSize, Default: sendBuffer, Max: sendBuffer},
+}
+
 // hostStack is the TCP/IP stack of the virtual host. It drops packets to addresses that are not its own.
 type hostStack struct {
 	*stack.Stack
@@ -45,10 +56,10 @@ func newHostStack() (*hostStack, error) {
 	if err := s.CreateNIC(nic, ethernet.New(s.link)); err != nil {
 		return nil, fmt.Errorf("create the network interface: %s", err.String())
 	}
-	// Without selective acknowledgements one lost frame costs a slow emulated guest a second.
-	sack := tcpip.TCPSACKEnabled(true)
-	if err := s.SetTransportProtocolOption(tcp.ProtocolNumber, &sack); err != nil {
-		return nil, fmt.Errorf("enable TCP SACK: %s", err.String())
+	for _, option := range tcpOptions {
+		if err := s.SetTransportProtocolOption(tcp.ProtocolNumber, option); err != nil {
+			return nil, fmt.Errorf("set %T: %s", option, err.String())
+		}
 	}
 	s.SetRouteTable([]tcpip.Route{{Destination: Subnet, NIC: nic}})
 	for _, a := range []netip.Addr{Gateway, Host} {
