@@ -133,7 +133,9 @@ func (c *plainCluster) awaitHealth() {
 				}
 			}
 			err := m.Try(http.MethodGet, "sys/storage/raft/autopilot/state", nil, &state)
-			if err == nil && (!state.Data.Healthy || len(state.Data.Voters) != len(c.members)) {
+			// The state is up to ten seconds old, so it may still count a member that has left.
+			lacksVote := func(m *plainMember) bool { return !slices.Contains(state.Data.Voters, m.config.NodeID) }
+			if err == nil && (!state.Data.Healthy || slices.ContainsFunc(c.members, lacksVote)) {
 				err = fmt.Errorf("its state is %+v", state.Data)
 			}
 			return err
