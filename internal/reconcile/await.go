@@ -22,9 +22,9 @@ func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
 	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skips{silentNodes: skipsSilent(v)}) })
 }
 
-// awaitFirstStep does not wait for the votes of the standbys, because autopilot grants them only after ten seconds. A
+// awaitStandbysStep does not wait for the votes of the standbys, because autopilot grants them only after ten seconds. A
 // backup and its test fill that time, and [up.awaitVotesStep] follows them.
-func (u *up) awaitFirstStep() clusterdir.Step {
+func (u *up) awaitStandbysStep() clusterdir.Step {
 	return u.stepUntil(u.awaitTitle(), func(v clusterdir.View) []string { return u.unsettled(v, skips{votes: true}) })
 }
 

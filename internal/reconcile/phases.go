@@ -171,7 +171,7 @@ func (p *planner) awaitMembers() []Action {
 	case p.shrinksInventory() && isIncomplete:
 		return actions(kindWait, p.steps.awaitAllStep())
 	case p.postponesVotes():
-		return actions(kindWait, p.steps.awaitFirstStep())
+		return actions(kindWait, p.steps.awaitStandbysStep())
 	case grows, !p.established, canHelp && !p.changesAfterWait(): // A failing node must not hold up the rollout that repairs it.
 		return actions(kindWait, p.steps.awaitStep(func(clusterdir.View) bool { return false }))
 	}

@@ -33,7 +33,7 @@ type executor interface {
 
 	awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step
 	awaitAllStep() clusterdir.Step
-	awaitFirstStep() clusterdir.Step
+	awaitStandbysStep() clusterdir.Step
 	awaitVotesStep() clusterdir.Step
 	awaitOthersStep(someAreBooting bool) clusterdir.Step
 	untilNoticed(removals []Action) []Action

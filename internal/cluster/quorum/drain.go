@@ -111,9 +111,8 @@ func (r *Removal) awaitDrain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	member, _ := s.Find(r.Member)
-	isDown := !member.Healthy && r.steppedDown != r.Member
-	if isDown { // It fails its health check already, and its address may be another machine's by now.
+	member, _ := r.afterStepDown(s).Find(r.Member)
+	if !member.Healthy { // It fails its health check already, and its address may be another machine's by now.
 		return nil
 	}
 	r.drain = drain{id: rand.Text(), member: member}

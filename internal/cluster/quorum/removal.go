@@ -65,8 +65,7 @@ type Removal struct {
 
 	key   Key[lock]
 	drain drain
-	// steppedDown is the last member that has stepped down. It counts as healthy, although the new active node says so
-	// only after a heartbeat, which OpenBao 2.5 cannot send to 2.6.
+	// steppedDown is the last member that has stepped down.
 	steppedDown string
 }
 
@@ -134,6 +133,15 @@ func (r *Removal) checkHoldings(ctx context.Context) error {
 	return r.allowsWith(s, holdings)
 }
 
+// afterStepDown counts the member as healthy if it has stepped down. The new active node says so only after a heartbeat,
+// which OpenBao 2.5 cannot send to 2.6.
+func (r *Removal) afterStepDown(s State) State {
+	if r.steppedDown != r.Member {
+		return s
+	}
+	return s.withHealthy(r.Member)
+}
+
 func (r *Removal) allows(s State) error { return r.allowsWith(s, Holdings{}) }
 
 func (r *Removal) allowsWith(s State, holdings Holdings) error {
@@ -142,9 +150,7 @@ func (r *Removal) allowsWith(s State, holdings Holdings) error {
 			return err
 		}
 	}
-	if r.steppedDown == r.Member {
-		s = s.withHealthy(r.Member)
-	}
+	s = r.afterStepDown(s)
 	m, _ := s.Find(r.Member)
 	staysListed := r.Does != ""
 	mayBePromoted := !m.Voter && m.Healthy && !m.Spare()

@@ -198,6 +198,25 @@ func TestOnlyTheOthersMustBeHealthyAfterAStepDown(t *testing.T) {
 	}
 }
 
+func TestCopiesAreCountedAgainAfterAStepDown(t *testing.T) {
+	atEveryPhase(t, five, func(t *testing.T, c *quorumtest.Cluster, at string) {
+		removal := departure(c, "a")
+		removal.Tolerate = false
+		removal.Keep = 4
+		removal.StepDown = func(context.Context) error {
+			c.Change(func() {
+				c.Active = "b"
+				c.Server("a").Dies = time.Now().Add(-time.Minute)
+				c.Server("c").Dies = time.Now().Add(-time.Minute)
+			})
+			return nil
+		}
+		if err := removal.Run(t.Context(), nothing); err == nil || !strings.Contains(err.Error(), "4 healthy members must keep the data") {
+			t.Errorf("%s: %v", at, err)
+		}
+	})
+}
+
 func TestDepartureNeedsTheLock(t *testing.T) {
 	for _, status := range []int{http.StatusForbidden, http.StatusNotFound} {
 		c := quorumtest.New(three...)

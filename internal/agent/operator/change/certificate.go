@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/keyring"
@@ -131,7 +132,11 @@ func (o *operation) replaceCertificate(ctx context.Context, order configure.Orde
 			return "", fmt.Errorf("the node has the certificate, but its server does not start: %w", err)
 		}
 	}
-	if err := o.awaitCertificate(ctx, o.Limits.Back); err != nil {
+	j, err := o.Joiner()
+	if err != nil {
+		return "", err
+	}
+	if err := o.awaitCertificate(ctx, j, o.Limits.Back); err != nil {
 		return "", err
 	}
 	chain, err := certificates.Parse(after.Current)
@@ -193,10 +198,6 @@ func (o *operation) continueBoot(ctx context.Context) error {
 }
 
 // awaitCertificate waits until a running server presents the certificate that configure has written.
-func (o *operation) awaitCertificate(ctx context.Context, limit time.Duration) error {
-	j, err := o.Joiner()
-	if err != nil {
-		return err
-	}
+func (o *operation) awaitCertificate(ctx context.Context, j *cluster.Joiner, limit time.Duration) error {
 	return wait.Every(o.Limits.Pace).For(limit).Retry(ctx, func() error { return o.presentsNewCertificate(ctx, j) })
 }

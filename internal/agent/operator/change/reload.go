@@ -199,7 +199,7 @@ func (r *reloading) apply(ctx context.Context) error {
 // settle returns when the condition of the server shows whether it is still in contact with its cluster.
 func (r *reloading) settle(ctx context.Context) {
 	j, err := r.Joiner()
-	hasTakenSignal := err == nil && r.awaitCertificate(ctx, r.Limits.Settle) == nil
+	hasTakenSignal := err == nil && r.awaitCertificate(ctx, j, r.Limits.Settle) == nil
 	if hasTakenSignal && j.StoresWrite(ctx) {
 		return
 	}
