@@ -83,22 +83,33 @@ func TestContactWithoutToken(t *testing.T) {
 }
 
 func TestStandbyThatCannotForwardToANewerReleaseAsksItDirectly(t *testing.T) {
-	for version, isAsked := range map[string]bool{"2.6.6": true, "2.5.6": false} {
-		t.Run(version, func(t *testing.T) {
+	for name, c := range map[string]struct {
+		version               string
+		hasPublicAPI, isAsked bool
+	}{
+		"a newer line":                      {"2.6.6", false, true},
+		"its api_addr is not for the nodes": {"2.6.6", true, true},
+		"the same line":                     {"2.5.6", false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
 			own, leader, id := pair(t)
 			standby := fakeHealth(true, false)
 			standby["standby"] = true
 			standby["version"] = "2.5.5"
 			own.answers["sys/health"] = standby
 			own.answers["sys/leader"] = object{"leader_address": leader.url}
+			if c.hasPublicAPI {
+				own.answers["sys/leader"] = object{"leader_address": "https://127.0.0.1:1", "leader_cluster_address": "https://127.0.0.1:8201"}
+				id.APIAddr = strings.Replace(leader.url, "127.0.0.1", "127.0.0.2", 1) // All members have the same port.
+			}
 			own.answers[quorum.LockPath] = []any{http.StatusTemporaryRedirect, object{}}
-			leader.answers["sys/health"].(object)["version"] = version
+			leader.answers["sys/health"].(object)["version"] = c.version
 			leader.answers[quorum.LockPath] = object{}
 			var lock object
 			if err := (activeNode{joinerOf(t, own, id, withAgentToken)}).Read(t.Context(), quorum.LockPath, &lock); err != nil {
 				t.Fatal(err)
 			}
-			if got := leader.count(quorum.LockPath); (got == 1) != isAsked {
+			if got := leader.count(quorum.LockPath); (got == 1) != c.isAsked {
 				t.Errorf("the active node has got %d requests", got)
 			}
 		})

@@ -49,7 +49,9 @@ func (j *Joiner) newerActiveNode(ctx context.Context) *vault.Client {
 	if err != nil || own.reportsConnection { // That is Vault, which forwards to later releases.
 		return nil
 	}
-	found, _ := j.probe(ctx, j.withLeaderOf(nil, own, j.Identity.CA), searchTimeout)
+	places := j.withPlace(nil, own.leader, j.Identity.CA)
+	places = j.withPlace(places, j.apiOf(RaftAddress(own.leaderCluster)), j.Identity.CA) // The first may be a load balancer.
+	found, _ := j.probe(ctx, places, searchTimeout)
 	for _, active := range onlyActive(found) {
 		if active.state.clusterID == own.clusterID && older(own.version, active.state.version) {
 			return j.clientOf(active)

@@ -95,19 +95,13 @@ func (j *Joiner) firstLook(ctx context.Context, members []string) (found, unclea
 
 	probed := len(places)
 	for _, standby := range found {
-		places = j.withLeaderOf(places, standby.state, standby.ca)
+		places = j.withPlace(places, standby.state.leader, standby.ca)
+		if isOwnAPI(j.Identity, standby.state.leader) { // A load balancer may lead to any member.
+			places = j.withPlace(places, j.apiOf(RaftAddress(standby.state.leaderCluster)), standby.ca)
+		}
 	}
 	named, namedUnclear := j.probe(ctx, places[probed:], searchTimeout)
 	return append(found, named...), append(unclear, namedUnclear...)
-}
-
-// withLeaderOf adds the node that a standby names as active.
-func (j *Joiner) withLeaderOf(places []candidate, standby serverState, ca string) []candidate {
-	places = j.withPlace(places, standby.leader, ca)
-	if isOwnAPI(j.Identity, standby.leader) { // A load balancer may lead to any member.
-		places = j.withPlace(places, j.apiOf(RaftAddress(standby.leaderCluster)), ca)
-	}
-	return places
 }
 
 // withPlace adds the address of an API, unless it is empty or among the places.
