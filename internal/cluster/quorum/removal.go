@@ -65,7 +65,7 @@ type Removal struct {
 
 	key   Key[lock]
 	drain drain
-	// steppedDown is the last member that has stepped down.
+	// steppedDown is the last member that was asked to step down.
 	steppedDown string
 }
 
@@ -133,7 +133,7 @@ func (r *Removal) checkHoldings(ctx context.Context) error {
 	return r.allowsWith(s, holdings)
 }
 
-// afterStepDown counts the member as healthy if it has stepped down. The new active node says so only after a heartbeat,
+// afterStepDown counts the member as healthy if it was asked to step down. The new active node says so only after a heartbeat,
 // which OpenBao 2.5 cannot send to 2.6.
 func (r *Removal) afterStepDown(s State) State {
 	if r.steppedDown != r.Member {

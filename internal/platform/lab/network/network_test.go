@@ -539,7 +539,7 @@ func FuzzNTPResponse(f *testing.F) {
 	})
 }
 
-func TestUploadsToThreeMachinesFitIntoTheHostsQueue(t *testing.T) {
+func TestUploadsToFiveMachinesFitIntoTheHostsQueue(t *testing.T) {
 	n := newNetwork(t)
 	g := newGuest(t, n, "node-1")
 	at := netip.AddrPortFrom(g.lease.Address, 9811)
@@ -550,9 +550,9 @@ func TestUploadsToThreeMachinesFitIntoTheHostsQueue(t *testing.T) {
 	defer must.Get(listener.Accept()).Close()
 
 	g.cable.Cut()
-	must.NoError(t, upload.SetWriteDeadline(time.Now().Add(200*time.Millisecond)))
+	must.NoError(t, upload.SetWriteDeadline(time.Now().Add(time.Second)))
 	unacknowledged, _ := upload.Write(make([]byte, 8<<20)) // It ends at the deadline.
-	if frames := 3 * unacknowledged / mtu; frames > queueLength {
+	if frames := 5 * unacknowledged / mtu; frames == 0 || frames > queueLength {
 		t.Errorf("they may send %d frames at once, and the queue holds %d", frames, queueLength)
 	}
 }
