@@ -144,7 +144,7 @@ func (f *restoreFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	// The program's own pages take 50 of the 64 MiB that a restore may occupy, and age allocates a buffer for each chunk.
+	// This keeps the heap small, although age allocates a buffer for each chunk.
 	defer debug.SetGCPercent(debug.SetGCPercent(50))
 	var printing sync.Mutex
 	o.Print = func(line string) {

@@ -16,8 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-// memoryGoal is the most that the command may occupy, in MiB.
-const memoryGoal = 64
+// memoryGoal is the most that the command may allocate, in MiB. The pages of the program's file do not count, because the
+// kernel decides how many of them it maps at once.
+const memoryGoal = 14
 
 // BenchmarkRestore restores 256 MB into new servers, by turns with imagebuild and with age and Vault's own command. Each time ends when the server returns
 // a restored secret, since Vault's command ends before the server has applied the snapshot. The secrets are large, which the server applies fastest, so
@@ -65,7 +66,7 @@ func BenchmarkRestore(b *testing.B) {
 	}
 	b.Logf("imagebuild %v; the pipe %v, of which its commands ran for %v", ours, peer, peerEnded)
 	if memory > memoryGoal<<10 {
-		b.Errorf("the command has occupied %d KiB, want at most %d MiB", memory, memoryGoal)
+		b.Errorf("the command has allocated %d KiB, want at most %d MiB", memory, memoryGoal)
 	}
 	benchtest.Report(b, benchtest.Row{
 		What: fmt.Sprintf("restore of 256 MB, until a secret is read (%d MiB of memory)", (memory+1023)>>10), Took: benchtest.Median(ours),
@@ -73,9 +74,9 @@ func BenchmarkRestore(b *testing.B) {
 	})
 }
 
-var highWaterMark = regexp.MustCompile(`VmHWM:\s*([0-9]+) kB`)
+var anonymousMemory = regexp.MustCompile(`RssAnon:\s*([0-9]+) kB`)
 
-// runWatchingMemory returns the peak resident size of a command in KiB. It does not use the size from wait4, which includes that of the parent.
+// runWatchingMemory returns the most anonymous memory that it has seen a command use, in KiB.
 func runWatchingMemory(b *testing.B, cmd *exec.Cmd) (peak int) {
 	must.NoError(b, cmd.Start())
 	ended := make(chan error, 1)
@@ -87,8 +88,8 @@ func runWatchingMemory(b *testing.B, cmd *exec.Cmd) (peak int) {
 			return peak
 		case <-time.After(50 * time.Millisecond):
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)) // it may have ended
-			if found := highWaterMark.FindSubmatch(status); found != nil {
-				peak, _ = strconv.Atoi(string(found[1]))
+			if found := anonymousMemory.FindSubmatch(status); found != nil {
+				peak = max(peak, must.Get(strconv.Atoi(string(found[1]))))
 			}
 		}
 	}
