@@ -18,8 +18,10 @@ const (
 	Oldest Level = 5
 	// SafeDefaults is what 0.6.0 has added to node.hcl and to the nodes.
 	SafeDefaults Level = 6
+	// SafeForTeams is what 0.7.0 has added to node.hcl and to the nodes.
+	SafeForTeams Level = 7
 	// Current is the level of the images that this program bakes.
-	Current = SafeDefaults
+	Current = SafeForTeams
 )
 
 // oldestRelease is the release whose level is [Oldest].
