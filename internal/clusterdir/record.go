@@ -46,6 +46,10 @@ type Record struct {
 	Teardown Teardown `json:"teardown,omitzero"`
 	// Audit outlives the cluster, as its audit log does. The cluster gives back only the streams of its present machines.
 	Audit AuditStreams `json:"audit,omitempty"`
+	// Removed are the ids of forgotten clusters whose machines are known to be gone, so that a restore of them is a real one.
+	Removed []string `json:"removed,omitempty"`
+	// SharedFolder is the name of the file by which [Directory.CheckBackups] recognises the team's folder of backups.
+	SharedFolder string `json:"shared_folder,omitempty"`
 	// Settings are those that were last applied, for the plans of people who cannot ask the cluster.
 	Settings map[string][]string `json:"settings,omitempty"`
 }

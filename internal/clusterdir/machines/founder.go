@@ -102,11 +102,23 @@ func (s *Inventory) RecordSeeds(from *inventory.Inventory, names ...string) erro
 }
 
 // ForgetCluster lets a directory whose machines are gone start an empty cluster. The keys and the image stay.
-func ForgetCluster(dir clusterdir.Directory) error {
+func ForgetCluster(dir clusterdir.Directory) error { return forget(dir, true) }
+
+// AbandonCluster is [ForgetCluster] for a directory that has never had the machines, which may run elsewhere.
+func AbandonCluster(dir clusterdir.Directory) error { return forget(dir, false) }
+
+// forget keeps the revision, because the settings are still later than those in any backup that may be restored.
+func forget(dir clusterdir.Directory, machinesAreGone bool) error {
 	if err := os.RemoveAll(dir.Path(FounderFile)); err != nil {
 		return err
 	}
-	return dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image, Audit: r.Audit.AsFormer()} })
+	return dir.UpdateRecord(func(r *clusterdir.Record) {
+		removed := slices.DeleteFunc(r.Removed, func(id string) bool { return id == r.ClusterID })
+		if machinesAreGone && r.ClusterID != "" {
+			removed = append(removed, r.ClusterID)
+		}
+		*r = clusterdir.Record{Image: r.Image, Audit: r.Audit.AsFormer(), Revision: r.Revision, SharedFolder: r.SharedFolder, Removed: removed}
+	})
 }
 
 // CheckSeed returns an error if a machine that has got its seed would make the first shares for earlier holders. m is from
