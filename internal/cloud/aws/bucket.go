@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -36,8 +37,18 @@ type Bucket struct {
 func NewS3Client(o s3.Options) *s3.Client {
 	o.RequestChecksumCalculation = sdk.RequestChecksumCalculationWhenRequired
 	o.ResponseChecksumValidation = sdk.ResponseChecksumValidationWhenRequired
-	o.APIOptions = append(o.APIOptions, smithyhttp.AddContentChecksumMiddleware)
+	o.APIOptions = append(o.APIOptions, smithyhttp.AddContentChecksumMiddleware, LeaveAcceptEncodingUnsigned)
 	return s3.New(o)
+}
+
+// LeaveAcceptEncodingUnsigned makes an S3 client set that header after it has signed a request. Google's front end and some
+// proxies change the header before the store checks the signature, and no store requires that it is signed.
+func LeaveAcceptEncodingUnsigned(stack *middleware.Stack) error {
+	setHeader, err := stack.Finalize.Remove("DisableAcceptEncodingGzip")
+	if err != nil {
+		return err
+	}
+	return stack.Finalize.Insert(setHeader, "Signing", middleware.After)
 }
 
 // Name implements [objectstore.Store].

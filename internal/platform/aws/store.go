@@ -12,6 +12,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/strongroom/strongroom/internal/base/text"
+	awscloud "github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 )
 
@@ -21,7 +22,10 @@ func hasCode(err error, code string) bool {
 }
 
 func (c *client) s3() *s3.Client {
-	return s3.NewFromConfig(c.config, func(o *s3.Options) { o.DisableLogOutputChecksumValidationSkipped = true })
+	return s3.NewFromConfig(c.config, func(o *s3.Options) {
+		o.DisableLogOutputChecksumValidationSkipped = true
+		o.APIOptions = append(o.APIOptions, awscloud.LeaveAcceptEncodingUnsigned)
+	})
 }
 
 // CreateStore relies on S3 to encrypt a new bucket, and to block public access.
