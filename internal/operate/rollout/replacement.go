@@ -16,6 +16,8 @@ type Replacement struct {
 	SmokeTest string
 	// NodeConfig is the path of the new machines' node.hcl, which no member may have yet. It may be empty.
 	NodeConfig string
+	// Login returns further variables for Add and Destroy. It precedes each run, because a rollout can outlast a token. It may be nil.
+	Login func(context.Context) ([]string, error)
 }
 
 // Exec runs a program with its arguments. It adds the variables, which are NAME=VALUE, to the program's environment.
@@ -27,10 +29,20 @@ func (r *Rollout) ReplaceWith(commands Replacement, exec Exec) {
 	about := func(m Member) []string {
 		return []string{"STRONGROOM_NODE_ID=" + m.ID, "STRONGROOM_NODE_HOST=" + m.Host, version}
 	}
-	r.Replace = func(ctx context.Context, m Member) error { return exec(ctx, commands.Destroy, about(m)) }
+	execLoggedIn := func(ctx context.Context, argv, variables []string) error {
+		if commands.Login == nil {
+			return exec(ctx, argv, variables)
+		}
+		login, err := commands.Login(ctx)
+		if err != nil {
+			return err
+		}
+		return exec(ctx, argv, append(login, variables...))
+	}
+	r.Replace = func(ctx context.Context, m Member) error { return execLoggedIn(ctx, commands.Destroy, about(m)) }
 	if commands.Add != "" {
 		r.Add = func(ctx context.Context, members int) error {
-			return exec(ctx, inShell(commands.Add), []string{"STRONGROOM_SIZE=" + strconv.Itoa(members), version})
+			return execLoggedIn(ctx, inShell(commands.Add), []string{"STRONGROOM_SIZE=" + strconv.Itoa(members), version})
 		}
 	}
 	if commands.SmokeTest != "" {

@@ -17,7 +17,10 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 )
 
-const computeAPI = "https://compute.googleapis.com/compute/v1/projects/"
+const (
+	computeAPI = "https://compute.googleapis.com/compute/v1/projects/"
+	scope      = "https://www.googleapis.com/auth/cloud-platform"
+)
 
 // client names its project in each request, so no login can lead it to another one.
 type client struct {
@@ -48,7 +51,7 @@ func (c *client) Zones() int { return c.zones }
 
 func (c *client) Login(ctx context.Context) (err error) {
 	lasting := context.WithoutCancel(ctx) // The library renews its tokens with it.
-	c.credentials, err = google.FindDefaultCredentials(lasting, "https://www.googleapis.com/auth/cloud-platform")
+	c.credentials, err = google.FindDefaultCredentials(lasting, scope)
 	if err == nil {
 		_, err = c.Credentials(ctx)
 	}
@@ -62,6 +65,19 @@ func (c *client) Login(ctx context.Context) (err error) {
 func (c *client) Credentials(ctx context.Context) ([]string, error) {
 	token, err := gcpcheck.AccessToken(ctx, c.credentials)
 	return []string{"GOOGLE_OAUTH_ACCESS_TOKEN=" + token}, err
+}
+
+var _ scalinggroup.ProgramLogin = (*client)(nil)
+
+// ProgramCredentials logs gcloud in, which ignores Application Default Credentials. It gets a new token, because gcloud cannot
+// renew one, and the client's own may be about to expire.
+func (c *client) ProgramCredentials(ctx context.Context) ([]string, error) {
+	credentials, err := google.FindDefaultCredentials(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	token, err := gcpcheck.AccessToken(ctx, credentials)
+	return []string{"CLOUDSDK_AUTH_ACCESS_TOKEN=" + token}, err
 }
 
 func (c *client) get(ctx context.Context, address string, output any) error {

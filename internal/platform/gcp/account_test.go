@@ -1,6 +1,13 @@
 package gcp
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cloud/all"
@@ -23,6 +30,26 @@ func TestStoreAndSecretMayExist(t *testing.T) {
 	must.NoError(t, c.WriteNotes(t.Context(), []byte(`{"a":1}`)))
 	if reference := must.Get(c.WriteSecret(t.Context(), []byte("PEM"))); all.Providers().SecretStoreOf(reference) == nil {
 		t.Errorf("a node cannot read %s", reference)
+	}
+}
+
+func TestGcloudGetsANewTokenOfTheDefaultCredentialsForEachScript(t *testing.T) {
+	var issued atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token": "token-%d", "expires_in": 3600}`, issued.Add(1))
+	}))
+	defer server.Close()
+	file := filepath.Join(t.TempDir(), "credentials.json")
+	content := fmt.Sprintf(`{"type": "authorized_user", "refresh_token": "refresh", "token_uri": %q}`, server.URL)
+	must.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", file)
+
+	c := &client{}
+	for _, want := range []string{"CLOUDSDK_AUTH_ACCESS_TOKEN=token-1", "CLOUDSDK_AUTH_ACCESS_TOKEN=token-2"} {
+		if got := must.Get(c.ProgramCredentials(t.Context())); !slices.Equal(got, []string{want}) {
+			t.Errorf("got %q, want %s", got, want)
+		}
 	}
 }
 

@@ -97,6 +97,12 @@ type Machine struct {
 	Dismissed bool
 }
 
+// ProgramLogin is an [Account] whose [Cloud.Program] does not find the account's credentials by itself.
+type ProgramLogin interface {
+	// ProgramCredentials returns the variables that log the program in for one run of a script.
+	ProgramCredentials(context.Context) ([]string, error)
+}
+
 // Supervisor is an [Account] whose group starts and terminates machines by itself.
 type Supervisor interface {
 	// Retain has the group keep each machine whose node does not release it. It follows each apply.

@@ -47,22 +47,37 @@ func (p *driver) rollout(ctx context.Context) (rollout.Replacement, error) {
 	if err := p.awaitRefresh(ctx); err != nil {
 		return rollout.Replacement{}, err
 	}
-	scripts := rollout.Replacement{Add: "sh " + addScript, Destroy: []string{"sh", removeScript}, NodeConfig: p.dir.Path(nodeConfigFile)}
+	scripts := rollout.Replacement{
+		Add: "sh " + addScript, Destroy: []string{"sh", removeScript}, NodeConfig: p.dir.Path(nodeConfigFile), Login: p.scriptLogin,
+	}
 	return scripts, p.writeScripts(ctx)
+}
+
+func (p *driver) scriptLogin(ctx context.Context) ([]string, error) {
+	if account, ok := p.account.(ProgramLogin); ok {
+		return account.ProgramCredentials(ctx)
+	}
+	return nil, nil
+}
+
+func (p *driver) runScript(ctx context.Context, script, variable string) error {
+	login, err := p.scriptLogin(ctx)
+	if err != nil {
+		return err
+	}
+	return p.run.Execute(ctx, clusterdir.Command{Program: "sh", Arguments: []string{script}, Environment: append(login, variable)})
 }
 
 // refill starts the machines that the group lacks. up does not use the module's output "replace", because on Google Cloud
 // its successor has the same name, so that a repeated command would destroy it.
 func (p *driver) refill(ctx context.Context) error {
-	size := "STRONGROOM_SIZE=" + strconv.Itoa(p.cluster.Size)
-	return p.run.Execute(ctx, clusterdir.Command{Program: "sh", Arguments: []string{addScript}, Environment: []string{size}})
+	return p.runScript(ctx, addScript, "STRONGROOM_SIZE="+strconv.Itoa(p.cluster.Size))
 }
 
 // destroy removes a machine, and waits until the group no longer lists it.
 func (p *driver) destroy(ctx context.Context, m Machine) error {
 	// The script takes the machine's id from a node id.
-	command := clusterdir.Command{Program: "sh", Arguments: []string{removeScript}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
-	if err := p.run.Execute(ctx, command); err != nil {
+	if err := p.runScript(ctx, removeScript, "STRONGROOM_NODE_ID="+m.ID+"-0"); err != nil {
 		return err
 	}
 	err := p.run.Retry(ctx, wait.Every(pace).For(p.run.Options.Timeout), func() error {
