@@ -18,7 +18,7 @@ import (
 
 // BenchmarkTake takes, verifies, encrypts, stores and reads back a snapshot. The floor copies the same bytes to the same sink and reads them back.
 func BenchmarkTake(b *testing.B) {
-	source, sink := filledVault(b, 256e6), File{b.TempDir()}
+	source, sink := filledVault(b, 256e6), File{Directory: b.TempDir()}
 	var ours, floor []time.Duration
 	var heap uint64
 	for b.Loop() {

@@ -82,7 +82,7 @@ func TestStepDownAbortsTheDownload(t *testing.T) {
 	for name, after := range map[string]cluster.SourceState{"standby": {Unsealed: true}, "sealed": {}, "elected again": elected} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				source, sink := &locking{archive: archive, standing: leads()}, stalled{File{t.TempDir()}, make(chan struct{})}
+				source, sink := &locking{archive: archive, standing: leads()}, stalled{File{Directory: t.TempDir()}, make(chan struct{})}
 				go func() {
 					time.Sleep(time.Minute)
 					if waited := source.change(after); waited > firstPatience+2*watchInterval {
@@ -111,7 +111,7 @@ func TestSlowServerIsBackedUpInALaterAttempt(t *testing.T) {
 	archive, k := largeArchive(t, 2*objectstore.DefaultPart), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		source := &locking{archive: archive, standing: leads(), slow: 4500 * time.Millisecond}
-		_, err := taker(t, source, k, trickling{File{t.TempDir()}, time.Second}).Run(t.Context(), false)
+		_, err := taker(t, source, k, trickling{File{Directory: t.TempDir()}, time.Second}).Run(t.Context(), false)
 		if err != nil || source.opened != 3 {
 			t.Errorf("%d downloads, %v", source.opened, err)
 		}
@@ -124,7 +124,7 @@ func TestStepDownAfterTheDownloadKeepsTheBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &locking{archive: archive, standing: leads()}
 		time.AfterFunc(30*time.Second, func() { source.change(cluster.SourceState{Unsealed: true}) })
-		if _, err := taker(t, source, k, trickling{File{t.TempDir()}, 10 * time.Second}).Run(t.Context(), false); err != nil {
+		if _, err := taker(t, source, k, trickling{File{Directory: t.TempDir()}, 10 * time.Second}).Run(t.Context(), false); err != nil {
 			t.Error(err)
 		}
 	})
@@ -179,7 +179,7 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		arrived, ended := make(chan struct{}), make(chan struct{})
-		sink := gated{File{t.TempDir()}, sync.OnceFunc(func() { close(arrived) })}
+		sink := gated{File{Directory: t.TempDir()}, sync.OnceFunc(func() { close(arrived) })}
 		go func() {
 			defer close(ended)
 			_, err = taker(t, v.source(token), key(t), sink).Run(ctx, true)

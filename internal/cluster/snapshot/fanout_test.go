@@ -47,7 +47,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 		source := &server{standing: []cluster.SourceState{leads()}, open: func() (io.ReadCloser, error) {
 			return io.NopCloser(io.TeeReader(bytes.NewReader(archive), download)), nil
 		}}
-		sink := stalled{File{t.TempDir()}, make(chan struct{})}
+		sink := stalled{File{Directory: t.TempDir()}, make(chan struct{})}
 		go func() {
 			synctest.Wait()
 			if got := download.size; got < objectstore.DefaultPart*9/10 || got > objectstore.DefaultPart*11/10 {
@@ -66,7 +66,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 func TestSinkFailsHalfway(t *testing.T) {
 	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.SourceState{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
-		full, good := &trouble{File: File{t.TempDir()}, room: 1 << 20}, File{t.TempDir()}
+		full, good := &trouble{File: File{Directory: t.TempDir()}, room: 1 << 20}, File{Directory: t.TempDir()}
 		for _, sinks := range [][]Sink{{full}, {full, good}} {
 			r, err := taker(t, source, k, sinks...).Run(t.Context(), true)
 			if err == nil || !strings.Contains(r.Sinks[0].Error, "no space left") {
@@ -116,14 +116,14 @@ func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
 		failure string // empty: the slow sink gets an archive too
 		backups int    // that the fast sink gets meanwhile
 	}{
-		"it trickles":            {trickling{File{t.TempDir()}, 2 * time.Second}, "", 1},
-		"it takes two intervals": {trickling{File{t.TempDir()}, 35 * time.Second}, "", 3},
-		"its upload hangs":       {stalled{File{t.TempDir()}, nil}, "no progress for 10m", 1},
-		"its listing hangs":      {mute{File{t.TempDir()}}, "no progress for 10m", 1},
+		"it trickles":            {trickling{File{Directory: t.TempDir()}, 2 * time.Second}, "", 1},
+		"it takes two intervals": {trickling{File{Directory: t.TempDir()}, 35 * time.Second}, "", 3},
+		"its upload hangs":       {stalled{File{Directory: t.TempDir()}, nil}, "no progress for 10m", 1},
+		"its listing hangs":      {mute{File{Directory: t.TempDir()}}, "no progress for 10m", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				fast, began := File{t.TempDir()}, time.Now()
+				fast, began := File{Directory: t.TempDir()}, time.Now()
 				tk := taker(t, source, k, c.slow, fast)
 				tk.Every = recheck
 				var reported time.Duration
@@ -155,7 +155,7 @@ func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
 func TestSinksOfOneSpeedShareADownload(t *testing.T) {
 	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.SourceState{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
-		r, err := taker(t, source, k, trickling{File{t.TempDir()}, time.Second}, trickling{File{t.TempDir()}, time.Second}).Run(t.Context(), false)
+		r, err := taker(t, source, k, trickling{File{Directory: t.TempDir()}, time.Second}, trickling{File{Directory: t.TempDir()}, time.Second}).Run(t.Context(), false)
 		if err != nil || r.Sinks[0].Archive != r.Sinks[1].Archive {
 			t.Errorf("%+v, %v", r, err)
 		}

@@ -14,8 +14,12 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
 
-// File is a directory.
-type File struct{ Directory string }
+// File is a directory. Only the account that writes a file there can read it, unless [Copies] has returned it.
+type File struct {
+	Directory string
+	// top is the folder of [Copies] that is the directory, or contains it. It may be empty.
+	top string
+}
 
 // Name implements [Sink].
 func (f File) Name() string { return "file:" + f.Directory }
@@ -41,6 +45,9 @@ func (f File) upload(name string) (Upload, error) {
 }
 
 func (f File) create(name string) (*atomicfile.File, error) {
+	if f.top != "" {
+		return f.createForTeam(name)
+	}
 	if err := atomicfile.MkdirAll(f.Directory, 0o700); err != nil {
 		return nil, err
 	}
@@ -100,7 +107,11 @@ func (f File) Remove(_ context.Context, name string) error {
 }
 
 // Folder implements [Sink].
-func (f File) Folder(name string) Sink { return folder{File{filepath.Join(f.Directory, name)}} }
+func (f File) Folder(name string) Sink { return folder{f.below(name)} }
+
+func (f File) below(name string) File {
+	return File{Directory: filepath.Join(f.Directory, name), top: f.top}
+}
 
 // Folders implements [Sink].
 func (f File) Folders(context.Context) ([]string, error) {

@@ -43,7 +43,7 @@ func TestBackupsOfAnotherLineageStayHoweverLongItIsSilent(t *testing.T) {
 
 func TestNewestIsThatOfTheFamily(t *testing.T) {
 	s := newSite(t)
-	folder := File{t.TempDir()}
+	folder := File{Directory: t.TempDir()}
 	s.Sinks = []Sink{folder}
 	original := s.backups(2)[1]
 	s.Lineage = ofCopy

@@ -42,7 +42,7 @@ var ErrVanished = errors.New("it has vanished")
 
 // ListDirectory lists a directory of this machine.
 func ListDirectory(ctx context.Context, directory string) Listing {
-	sink := File{directory}
+	sink := File{Directory: directory}
 	if _, err := os.Stat(directory); err != nil { // To a sink, a missing directory is an empty one.
 		return unlisted(sink.Name(), err)
 	}

@@ -46,7 +46,7 @@ func NewestOf(directory string, family *lineage.Family) (string, error) {
 		return "", hints.With(fmt.Errorf("%s: no backup with a manifest", directory), "backups are named CLUSTER.TIME.DIGITS.snap.age, with the manifest in the same name with .json appended")
 	}
 	// An invalid manifest or a damaged archive is not skipped: the caller's check has to report it.
-	ctx, s := context.Background(), newShelf(File{directory}, cluster, "")
+	ctx, s := context.Background(), newShelf(File{Directory: directory}, cluster, "")
 	if m, err := s.manifest(ctx, newest); err == nil {
 		s.id = m.ClusterID
 		s.lineage = m.Lineage
@@ -61,7 +61,7 @@ func ofOtherLineages(directory string, family *lineage.Family) (map[string]bool,
 	if family == nil {
 		return nil, nil
 	}
-	archives := slices.DeleteFunc(List(context.Background(), File{directory}).Archives, func(a Listed) bool { return a.Manifest == nil })
+	archives := slices.DeleteFunc(List(context.Background(), File{Directory: directory}).Archives, func(a Listed) bool { return a.Manifest == nil })
 	var present []lineage.ID
 	for _, a := range archives {
 		present = append(present, a.Manifest.Lineage)

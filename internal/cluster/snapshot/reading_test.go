@@ -92,7 +92,7 @@ func TestReadingSparesOnlyALargeObjectThatHasNotChanged(t *testing.T) {
 }
 
 func TestNodeRereadsAnImageDailyAndAfterAChange(t *testing.T) {
-	store := File{t.TempDir()}
+	store := File{Directory: t.TempDir()}
 	var sum ImageSum
 	must.Get(sum.Write([]byte("image")))
 	name := "prod.1-a." + sum.String() + ImageSuffix

@@ -50,7 +50,7 @@ func TestRealCluster(t *testing.T) {
 		return err
 	})
 
-	k, sink := key(t), File{filepath.Join(t.TempDir(), "snapshots")}
+	k, sink := key(t), File{Directory: filepath.Join(t.TempDir(), "snapshots")}
 	if r, err := taker(t, second.source(token), k, sink).Run(t.Context(), true); err != nil || r.Active {
 		t.Errorf("a standby: %+v, %v", r, err)
 	}

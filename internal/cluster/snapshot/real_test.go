@@ -120,7 +120,7 @@ func TestRealVault(t *testing.T) {
 	v := w.start(1, nil)
 	root := v.initialize()
 	token := v.limited(root)
-	k, sink := key(t), File{filepath.Join(t.TempDir(), "snapshots")}
+	k, sink := key(t), File{Directory: filepath.Join(t.TempDir(), "snapshots")}
 	if _, err := taker(t, v.source("hvs.none"), k, sink).Run(t.Context(), true); err == nil || !strings.Contains(err.Error(), "403") {
 		t.Errorf("a token that may not: %v", err)
 	}

@@ -8,7 +8,7 @@ import (
 
 func TestBackupIsDueWhenTheClusterHasAnotherKindOfSeal(t *testing.T) {
 	source := &server{archive: usual().bytes(t)} // with the seal transit
-	tk := taker(t, source, key(t), File{t.TempDir()})
+	tk := taker(t, source, key(t), File{Directory: t.TempDir()})
 	for i, c := range []struct {
 		seal   string
 		stored bool

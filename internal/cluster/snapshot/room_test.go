@@ -9,7 +9,7 @@ import (
 )
 
 func TestFileSinkOfANodeLeavesRoomAndKeepsTheLeast(t *testing.T) {
-	files := File{t.TempDir()}
+	files := File{Directory: t.TempDir()}
 	archives := func() []Listed { return List(t.Context(), files).Archives }
 	room := int64(1 << 30)
 	sink := nodeDirectory{files, func(string) int64 {

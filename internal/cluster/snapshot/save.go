@@ -12,6 +12,9 @@ import (
 // skip it, so such a state never counts as the newest backup, and no retention deletes it.
 const ReplacedFolder = "replaced"
 
+// Replaced returns the [ReplacedFolder] of a folder of backups.
+func (f File) Replaced() File { return f.below(ReplacedFolder) }
+
 // Save stores one snapshot outside any schedule, as a node does: verified, encrypted, read back, and with a manifest. It
 // deletes nothing. m describes the server, and Save returns the name of the archive.
 func (f File) Save(ctx context.Context, plain io.Reader, m Manifest, recipient string) (archive string, _ error) {

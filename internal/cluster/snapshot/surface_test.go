@@ -13,7 +13,7 @@ import (
 // Snapshots are restored years later: an old archive is found in its sink, decrypted and verified. Package rehearse restores the same one.
 func TestOldArchive(t *testing.T) {
 	dir := surface.Directory(t, "node")
-	sink := File{filepath.Join(dir, "snapshots")}
+	sink := File{Directory: filepath.Join(dir, "snapshots")}
 	clusters, err := Clusters(t.Context(), sink, "test")
 	if err != nil || len(clusters) != 1 {
 		t.Fatalf("clusters %v, %v", clusters, err)

@@ -107,7 +107,7 @@ func empty(t testing.TB, s Sink) {
 }
 
 func TestRun(t *testing.T) {
-	k, sink := key(t), File{t.TempDir()}
+	k, sink := key(t), File{Directory: t.TempDir()}
 	source := &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}
 	tk := taker(t, source, k, sink)
 	r, err := tk.Run(t.Context(), false)
@@ -144,7 +144,7 @@ func TestRun(t *testing.T) {
 }
 
 func TestStandbyDoesNothing(t *testing.T) {
-	sink := File{t.TempDir()}
+	sink := File{Directory: t.TempDir()}
 	for _, s := range []cluster.SourceState{{Unsealed: true}, {Active: true}} {
 		r, err := taker(t, &server{standing: []cluster.SourceState{s}}, key(t), sink).Run(t.Context(), true)
 		if err != nil || r.Active || len(r.Sinks) > 0 {
@@ -163,7 +163,7 @@ func (stopped) State(context.Context) (cluster.SourceState, error) {
 
 func TestStoppedServerFailsOnlyABackupThatWasAskedFor(t *testing.T) {
 	for _, isAskedFor := range []bool{false, true} {
-		run := taker(t, &server{}, key(t), File{t.TempDir()})
+		run := taker(t, &server{}, key(t), File{Directory: t.TempDir()})
 		run.Source = stopped{}
 		r, err := run.Run(t.Context(), isAskedFor)
 		if r.Active || (err != nil) != isAskedFor {
@@ -192,7 +192,7 @@ func TestNeverCounted(t *testing.T) {
 		if source.standing == nil {
 			source.standing = []cluster.SourceState{leads()}
 		}
-		sink := File{filepath.Join(t.TempDir(), "made")}
+		sink := File{Directory: filepath.Join(t.TempDir(), "made")}
 		r, err := taker(t, source, key(t), sink).Run(t.Context(), false)
 		if err == nil || !strings.Contains(hints.Render(err), reason) || !r.Sinks[0].Taken.IsZero() || r.Sinks[0].Error == "" {
 			t.Errorf("%s: %+v, %v", reason, r, err)
@@ -260,8 +260,8 @@ func TestOneSinkFails(t *testing.T) {
 		"read back differs from the one written":  {open: func(b []byte) []byte { b[len(b)-1] ^= 1; return b }},
 		"read back differs from the one written ": {open: func(b []byte) []byte { return b[:len(b)/2] }},
 	} {
-		k, good := key(t), File{t.TempDir()}
-		bad.File = File{t.TempDir()}
+		k, good := key(t), File{Directory: t.TempDir()}
+		bad.File = File{Directory: t.TempDir()}
 		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, k, bad, good)
 		r, err := tk.Run(t.Context(), false)
 		if err == nil || !strings.Contains(hints.Render(err), strings.TrimSpace(reason)) || r.Sinks[0].Error == "" || !r.Sinks[0].Taken.IsZero() || r.Sinks[1].Error != "" || r.Sinks[1].Taken.IsZero() {
@@ -286,7 +286,7 @@ func TestFullDisk(t *testing.T) {
 		t.Skipf("SKIPPED, NOTHING WAS PROVEN: needs root: %v", err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(directory, syscall.MNT_DETACH) })
-	sink := File{directory}
+	sink := File{Directory: directory}
 	m := usual()
 	random := make([]byte, 100_000) // of which compression makes no less
 	for i, x := 0, uint32(1); i < len(random); i++ {
@@ -310,7 +310,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 func TestPruneByCount(t *testing.T) {
-	sink := File{t.TempDir()}
+	sink := File{Directory: t.TempDir()}
 	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	tk.Retention = Retention{For: 1000 * time.Hour, Least: 1, Most: 3}
 	start := time.Now()
@@ -338,7 +338,7 @@ func (r retaining) Remove(ctx context.Context, name string) error {
 
 // An archive that cannot be deleted keeps its manifest, so it still counts as a backup.
 func TestPruneRetained(t *testing.T) {
-	sink := retaining{File{t.TempDir()}}
+	sink := retaining{File{Directory: t.TempDir()}}
 	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	tk.Retention = Retention{For: time.Hour, Least: 1, Most: 1}
 	for i := range 2 {

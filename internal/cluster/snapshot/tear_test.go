@@ -22,7 +22,7 @@ func TestNoBackupIsDeletedAfterATornRekey(t *testing.T) {
 		"unreadable keys": {unknown: errors.New("no answer"), archives: 4},
 	} {
 		size := int64(1 << 30)
-		sink := nodeDirectory{File{t.TempDir()}, func(string) int64 { return size }}
+		sink := nodeDirectory{File{Directory: t.TempDir()}, func(string) int64 { return size }}
 		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 		var last Result
 		for range 3 {

@@ -15,7 +15,7 @@ import (
 
 // What lies in a sink can be judged with a recipient's key, without one by its manifest, and with neither not at all.
 func TestCheckFile(t *testing.T) {
-	k, sink := key(t), File{t.TempDir()}
+	k, sink := key(t), File{Directory: t.TempDir()}
 	r, err := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, k, sink).Run(t.Context(), false)
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestReadIdentities(t *testing.T) {
 }
 
 func TestRehearsal(t *testing.T) {
-	sink := File{t.TempDir()}
+	sink := File{Directory: t.TempDir()}
 	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	r, err := tk.Run(t.Context(), false)
 	if err != nil || !r.Sinks[0].Restored.IsZero() {

@@ -41,6 +41,7 @@ const (
 	Directory = "/var/lib/hostcheck"
 
 	fileName = "lineage"
+	timeForm = "20060102T150405Z"
 	maxSize  = 64
 )
 
@@ -48,7 +49,14 @@ const (
 func New(now time.Time) ID {
 	var random [4]byte
 	_, _ = rand.Read(random[:]) // It never fails.
-	return ID(fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), random))
+	return ID(fmt.Sprintf("%s-%x", now.UTC().Format(timeForm), random))
+}
+
+// Began returns when a lineage was drawn.
+func (id ID) Began() (_ time.Time, isKnown bool) {
+	stamp, _, _ := strings.Cut(string(id), "-")
+	drawn, err := time.Parse(timeForm, stamp)
+	return drawn, err == nil
 }
 
 var form = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(` + Pattern + `)?$`) })

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -25,6 +26,10 @@ const maxNamed = 5
 // Copier copies pieces into a folder of backups. It deletes nothing, and replaces only a damaged file.
 type Copier struct {
 	Folder string
+	// CheckFolder returns an error while the folder is not the one that it should be. It may be nil.
+	CheckFolder func() error
+	// Expired reports whether the folder's retention would delete a piece, which is then left in its store. It may be nil.
+	Expired func(audittrail.Piece) bool
 	// Pieces and Bytes count what it has copied.
 	Pieces int
 	Bytes  int64
@@ -34,7 +39,21 @@ type Copier struct {
 
 // FromStore copies the pieces of a cluster that the folder lacks. After an error, it has still copied what it could.
 func (c *Copier) FromStore(ctx context.Context, store Source, cluster string) error {
+	if c.Expired != nil {
+		store = unexpired{store, c.Expired}
+	}
 	return c.copy(ctx, store, cluster, time.Time{}, time.Now().Add(-Recent), func(audittrail.Piece, bool) {})
+}
+
+// unexpired is a source without its expired pieces.
+type unexpired struct {
+	Source
+	isExpired func(audittrail.Piece) bool
+}
+
+func (s unexpired) List(ctx context.Context, month string) ([]audittrail.Listed, error) {
+	pieces, err := s.Source.List(ctx, month)
+	return slices.DeleteFunc(pieces, func(l audittrail.Listed) bool { return s.isExpired(l.Piece) }), err
 }
 
 // FromSinks copies the pieces of all clusters in some object stores.
@@ -70,12 +89,22 @@ func (c *Copier) FromOutbox(ctx context.Context, n *nodeclient.Node, cluster str
 	if errors.As(copyErr, new(unlistedError)) { // An unlisted piece may have any number.
 		return operator.AuditStatus{}, copyErr
 	}
+	if err := c.checkFolder(); err != nil { // The node may delete what it is told about.
+		return operator.AuditStatus{}, errors.Join(copyErr, err)
+	}
 	news := messages.NoteFetchedParameters{Through: done.through()}
 	status, err := nodeclient.Call[operator.AuditStatus](ctx, n, operator.NoteFetched, news, nodeclient.Options{})
 	if err != nil {
 		err = fmt.Errorf("tell %s which pieces of its audit log have a copy: %w", n.Address, err)
 	}
 	return status, errors.Join(copyErr, err)
+}
+
+func (c *Copier) checkFolder() error {
+	if c.CheckFolder == nil {
+		return nil
+	}
+	return c.CheckFolder()
 }
 
 // unlistedError means that nobody knows which pieces a copy lacks.
@@ -90,6 +119,9 @@ func (c *Copier) copy(ctx context.Context, from Source, cluster string, since, c
 	}
 	if !names.IsName(cluster) {
 		return unlisted(fmt.Errorf("%.80q is not the name of a cluster", cluster))
+	}
+	if err := c.checkFolder(); err != nil {
+		return unlistedError{err}
 	}
 	months, err := from.Months(ctx, since)
 	if err != nil {

@@ -22,7 +22,7 @@ type Source interface {
 
 // Local returns the pieces of a cluster in a folder of backups.
 func Local(folder, cluster string) audittrail.Store {
-	return audittrail.In(snapshot.File{Directory: folder}, cluster)
+	return audittrail.In(snapshot.Copies(folder), cluster)
 }
 
 // InFolder returns the pieces of each cluster in a folder of backups.

@@ -30,7 +30,7 @@ func (all Offers) Fetch(ctx context.Context, directory string) ([]Copy, error) {
 	}
 	copies := []Copy{}
 	var errs []error
-	into := snapshot.File{Directory: directory}
+	into := snapshot.Copies(directory)
 	for _, archive := range archives {
 		if ctx.Err() != nil {
 			return copies, context.Cause(ctx)

@@ -31,7 +31,7 @@ func Save(ctx context.Context, archive string, result snapshot.Rehearsal) error 
 	if result.At.IsZero() {
 		return nil
 	}
-	return snapshot.WriteRehearsal(ctx, snapshot.File{Directory: filepath.Dir(archive)}, result)
+	return snapshot.WriteRehearsal(ctx, snapshot.Copies(filepath.Dir(archive)), result)
 }
 
 // ImageParameters returns [Node.Parameters] from the output directory of a bake, or from its manifest.

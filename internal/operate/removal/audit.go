@@ -55,6 +55,8 @@ type AuditRecord interface {
 type Audit struct {
 	// Folder gets the pieces that no object store has.
 	Folder string
+	// CheckFolder is that of [auditfetch.Copier].
+	CheckFolder func() error
 	// Risked turns a refusal into a warning, and Override completes "to lose those entries, ".
 	Risked   bool
 	Override string
@@ -164,6 +166,7 @@ func (a *Audit) secure(ctx context.Context, m Machine) (audit operator.AuditStat
 		since = audit.Stores[0].WaitingSince
 	}
 	a.copier.Folder = a.Folder
+	a.copier.CheckFolder = a.CheckFolder
 	audit, err = a.copier.FromOutbox(ctx, m.Node, m.Status.Cluster, since)
 	return audit, a.Folder, err
 }

@@ -78,7 +78,7 @@ func (r *run) saveIn(ctx context.Context, folder string) (Saved, error) {
 	defer plain.Close()
 	stalled := time.AfterFunc(r.pace.stall, func() { cancel(fmt.Errorf("the download has made no progress for %s", r.pace.stall)) })
 	defer stalled.Stop()
-	archive, err := snapshot.File{Directory: folder}.Save(ctx, watchedReader{plain, stalled, r.pace.stall}, m, recipient)
+	archive, err := snapshot.Copies(filepath.Dir(folder)).Replaced().Save(ctx, watchedReader{plain, stalled, r.pace.stall}, m, recipient)
 	if err != nil {
 		return Saved{}, cmp.Or(context.Cause(ctx), err)
 	}
