@@ -232,6 +232,10 @@ func (f *restoreFlags) options(c *cobra.Command, archive string) (o restore.Opti
 	o = restore.Options{Archive: archive, Overwrite: f.overwrite, Patience: f.patience, NoBackup: f.noBackup}
 	if dir := clusterOf(c).dir; dir != "" {
 		o.Backups = dir.Path(clusterdir.BackupsDir)
+		savesState := f.overwrite != "" && !f.noBackup
+		if err := dir.CheckBackups(); err != nil && savesState {
+			return o, err
+		}
 	}
 	o.Identities, err = backupIdentities(c)
 	if err != nil {

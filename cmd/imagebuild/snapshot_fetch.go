@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/node/lineage"
@@ -41,10 +44,12 @@ func newSnapshotFetchCommand() *cobra.Command {
 		Short: "Copy the encrypted backups and the audit log to this machine",
 		Long: `fetch copies the backups that a directory lacks, with their manifests, and the pieces of the audit log. It asks all
 members, which read their own sinks, so it requires the role fetcher or admin but no credentials of a store. A file
-appears only when it matches its checksum. The command deletes nothing, asks nothing, and prints only what is new, so
-it suits a daily job. At the end it tells the nodes what it has copied, and about the latest restore test in the directory.
+appears only when it matches its checksum. The command asks nothing, and prints only what is new, so it suits a daily
+job. At the end it tells the nodes what it has copied, and about the latest restore test in the directory.
 
-The copies go to FOLDER, or else to DIR/backups.
+The copies go to FOLDER, or else to DIR/backups, and get that folder's group and permissions. In DIR/backups, the command
+also deletes what the retention of the cluster does not keep, except with --newest or --from-store. It deletes nothing
+in another folder. It refuses a shared folder that is not mounted.
 
 When the cluster is lost, read its object stores directly: pass --from-store with the cluster's directory, or else
 --node-config with the credentials that "imagebuild snapshot list" describes.
@@ -105,19 +110,57 @@ func (f *fetchFlags) check(ofCluster bool) error {
 func (f *fetchFlags) run(c *cobra.Command, args []string) error {
 	dir := clusterOf(c).dir
 	directory := argumentOr(args, dir.Path(backups.CopiesDir))
+	if err := checkFolder(dir, directory); err != nil {
+		return err
+	}
+	if closed := snapshot.Copies(directory).OpenToTeam(); len(closed) > 0 {
+		printErrLine(c, "warning: "+page.Printable(backups.DescribeClosed(directory, closed)))
+	}
 	offers, unlisted := f.list(c)
 	if f.copyAudit == nil {
 		return unlisted
 	}
-	fetched, err := f.copyArchives(c, offers, unlisted, directory)
-	audit := &auditfetch.Copier{Folder: directory}
+	expiry := f.planExpiry(c, directory)
+	fetched, err := f.copyArchives(c, expiry.Unexpired(c.Context(), offers), unlisted, directory)
+	audit := &auditfetch.Copier{Folder: directory, Expired: expiry.ExpiredPieces(c.Context()),
+		CheckFolder: func() error { return checkFolder(dir, directory) }}
 	if !f.newest {
 		err = errors.Join(err, f.copyAudit(audit))
 	}
-	if err != nil && len(offers) == 0 && audit.Pieces == 0 {
+	expired, undeleted := expiry.Apply(c.Context()) // Also after a failure, which may be a full disk.
+	err = errors.Join(err, undeleted)
+	if err != nil && len(offers) == 0 && audit.Pieces == 0 && expired == (backups.Expired{}) {
 		return err
 	}
-	return errors.Join(err, f.print(c, directory, fetched, audit))
+	return errors.Join(err, f.print(c, directory, fetched, audit, expired))
+}
+
+// checkFolder refuses a shared folder that is not mounted. Without a directory, the folder may still lie in one.
+func checkFolder(dir clusterdir.Directory, folder string) error {
+	if around := filepath.Dir(filepath.Clean(folder)); dir == "" && clusterdir.Is(around) {
+		dir = clusterdir.Directory(around)
+	}
+	if dir != "" && dir.IsBackupsDir(folder) {
+		return dir.CheckBackups()
+	}
+	return snapshot.Copies(folder).CheckPath()
+}
+
+// planExpiry returns nil if nothing is to expire.
+func (f *fetchFlags) planExpiry(c *cobra.Command, directory string) *backups.Expiry {
+	k := clusterOf(c)
+	if k.dir == "" || !k.dir.IsBackupsDir(directory) || len(f.asked) == 0 || f.newest {
+		return nil
+	}
+	var expiry *backups.Expiry
+	r, err := k.openPlatform()
+	if err == nil {
+		expiry, err = backups.PlanExpiry(c.Context(), r)
+	}
+	if err != nil {
+		printErrLine(c, "warning: nothing expires in "+directory+": "+page.PrintableLines(hints.Render(err)))
+	}
+	return expiry
 }
 
 func (f *fetchFlags) copyArchives(c *cobra.Command, offers backupfetch.Offers, unlisted error, directory string) ([]backupfetch.Copy, error) {
@@ -128,6 +171,9 @@ func (f *fetchFlags) copyArchives(c *cobra.Command, offers backupfetch.Offers, u
 		offers = f.selectNewest(c, offers)
 	}
 	fetched, err := offers.Fetch(c.Context(), directory)
+	if unmounted := checkFolder(clusterOf(c).dir, directory); unmounted != nil { // A long download may outlast the mount.
+		return []backupfetch.Copy{}, errors.Join(unlisted, err, unmounted)
+	}
 	isOwn := func(c backupfetch.Copy) bool { return f.family == nil || c.Manifest.Lineage == f.family.Own }
 	if newest := slices.IndexFunc(fetched, isOwn); newest >= 0 {
 		if err := backupfetch.Report(c.Context(), f.asked, directory, fetched[newest].Manifest); err != nil {
@@ -267,11 +313,11 @@ func (f *fetchFlags) inStores(c *cobra.Command) (backupfetch.Offers, error) {
 	return backupfetch.InStores(c.Context(), blocks, user)
 }
 
-func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupfetch.Copy, audit *auditfetch.Copier) error {
+func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupfetch.Copy, audit *auditfetch.Copier, expired backups.Expired) error {
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(),
 			map[string]any{"schema": "strongroom.snapshot-fetch/v1", "directory": directory, "archives": fetched,
-				"audit": map[string]any{"new_pieces": audit.Pieces, "new_bytes": audit.Bytes}})
+				"audit": map[string]any{"new_pieces": audit.Pieces, "new_bytes": audit.Bytes}, "expired": expired})
 	}
 	rows := [][]string{{"BACKUP", "SIZE", "FROM"}}
 	for _, added := range backupfetch.New(fetched) {
@@ -282,9 +328,14 @@ func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupf
 			return err
 		}
 	}
-	if audit.Pieces == 0 {
-		return nil
+	var summary string
+	if audit.Pieces > 0 {
+		summary = fmt.Sprintf("Copied %s of the audit log (%s).\n", page.Plural(audit.Pieces, "piece", "pieces"), restore.Size(audit.Bytes))
 	}
-	_, err := fmt.Fprintf(c.OutOrStdout(), "Copied %s of the audit log (%s).\n", page.Plural(audit.Pieces, "piece", "pieces"), restore.Size(audit.Bytes))
+	if expired != (backups.Expired{}) {
+		summary += fmt.Sprintf("Deleted %s and %s of the audit log, which have expired.\n",
+			page.Plural(expired.Backups, "backup", "backups"), page.Plural(expired.Pieces, "piece", "pieces"))
+	}
+	_, err := fmt.Fprint(c.OutOrStdout(), summary)
 	return err
 }

@@ -32,6 +32,7 @@ func mergeRecords(later, earlier Record) Record {
 	later.SetFamily(cmp.Or(later.Family(), earlier.Family()))
 	later.ClusterID = cmp.Or(later.ClusterID, earlier.ClusterID)
 	later.Seal = cmp.Or(later.Seal, earlier.Seal)
+	later.SharedFolder = cmp.Or(later.SharedFolder, earlier.SharedFolder)
 	later.Restore = cmp.Or(later.Restore, earlier.Restore)
 	later.Teardown = cmp.Or(later.Teardown, earlier.Teardown)
 	later.Recoveries = later.Recoveries.Merge(earlier.Recoveries)

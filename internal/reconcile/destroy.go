@@ -65,6 +65,9 @@ func (d *destroyer) run(ctx context.Context) error {
 	if err != nil || len(p.actions) == 0 {
 		return err
 	}
+	if err := d.checkFolder(); err != nil {
+		return err
+	}
 	d.Image = p.image
 	if err := d.approve(ctx, p); err != nil {
 		return err
@@ -81,12 +84,21 @@ func (d *destroyer) run(ctx context.Context) error {
 	if err := d.recordLineage(); err != nil {
 		return err
 	}
+	backups.PrepareFolder(ctx, d.Run)
 	for i, a := range p.actions {
 		if err := d.announced(ctx, p, i, a.Do); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// checkFolder finds a shared folder that is not mounted before any machine is gone.
+func (d *destroyer) checkFolder() error {
+	if d.Options.NoBackup && !d.Options.DeleteBackups {
+		return nil
+	}
+	return d.Dir.CheckBackups()
 }
 
 // examine finds the cluster, and refuses one that this copy of the directory does not describe.

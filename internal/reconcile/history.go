@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
@@ -134,6 +135,7 @@ func (u *up) recordUnchanged(ctx context.Context, p *plan) error {
 	if u.DryRun || u.lease == nil {
 		return nil
 	}
+	backups.PrepareFolder(ctx, u.Run)
 	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
 		r.Location = p.view.Location
 		r.SetFamily(r.FamilyIn(p.view))

@@ -274,6 +274,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	if err := u.updateDerivedFiles(p); err != nil {
 		return err
 	}
+	backups.PrepareFolder(ctx, u.Run)
 	replaces := p.uses&machineOptions != 0 && len(u.Options.Replace) > 0 && u.Options.Restore == ""
 	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun
 	if p.createsAll {

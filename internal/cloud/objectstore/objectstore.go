@@ -37,6 +37,12 @@ type WriteChecker interface {
 	CheckWrite(ctx context.Context) error
 }
 
+// Versioned is a store that can tell whether an object outlasts its deletion and its replacement.
+type Versioned interface {
+	// KeepsVersions takes the name of a recent object, for a key that may not read the store's settings.
+	KeepsVersions(ctx context.Context, name string) (bool, error)
+}
+
 // Upload is an object that is being written.
 type Upload interface {
 	io.Writer

@@ -19,6 +19,9 @@ func Archive(dir clusterdir.Directory, name string) (string, error) {
 	_, err := os.Stat(path)
 	isBareName := name == "" || filepath.Base(name) == name
 	if err != nil && isBareName {
+		if err := dir.CheckBackups(); err != nil {
+			return "", err
+		}
 		path = dir.Path(CopiesDir + "/" + name)
 	}
 	info, err := os.Stat(path)
@@ -34,6 +37,9 @@ func Archive(dir clusterdir.Directory, name string) (string, error) {
 // List lists the backups in [CopiesDir], which does not exist before the first fetch.
 func List(ctx context.Context, dir clusterdir.Directory) snapshot.Listing {
 	copies := dir.Path(CopiesDir)
+	if err := dir.CheckBackups(); err != nil {
+		return snapshot.Listing{Sink: copiesOf(dir).Name(), Archives: []snapshot.Listed{}, Error: hints.Render(err)}
+	}
 	listing := snapshot.ListDirectory(ctx, copies)
 	if _, err := os.Lstat(copies); errors.Is(err, fs.ErrNotExist) {
 		listing.Error = ""

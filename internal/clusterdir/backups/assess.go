@@ -58,7 +58,9 @@ func Assess(ctx context.Context, r *clusterdir.Run, v clusterdir.View, proofs *s
 	if err != nil {
 		return Assessment{}, err
 	}
-	return assess(searchCopies(ctx, r, v, state), proofs).Assessment, ctx.Err()
+	a := assess(searchCopies(ctx, r, v, state), proofs)
+	a.checkVersions(ctx)
+	return a.Assessment, ctx.Err()
 }
 
 func assess(s *search, proofs *shares.State) *assessor {
@@ -68,6 +70,7 @@ func assess(s *search, proofs *shares.State) *assessor {
 	a.checkSchedule()
 	a.checkRecordedLineage()
 	a.checkCopy()
+	a.checkSharedFolder()
 	a.checkPlace()
 	a.checkRejected()
 	a.checkSeal()
@@ -122,6 +125,10 @@ func (a *assessor) isRecent(taken time.Time) bool {
 func (a *assessor) checkCopy() {
 	switch {
 	case a.Copy != nil && a.isRecent(a.Copy.Taken), a.Copy == nil && a.rejected != nil:
+		return
+	case a.dependsOnUnmounted():
+		a.lacks(StoreGap, "the shared folder is not mounted")
+		a.due.copy = true // That step fails, and says why.
 		return
 	case a.unlisted != nil:
 		a.lacks(BackupGap, "the backups cannot be listed from here ("+inOneLine(a.unlisted)+")")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
@@ -29,7 +28,7 @@ func UsersStores(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, e
 
 // AreShared reports whether [Delete] reaches a place that another copy of the directory may use too.
 func AreShared(ctx context.Context, r *clusterdir.Run) bool {
-	if linksCopies(r.Dir) {
+	if r.Dir.LinksBackups() {
 		return true
 	}
 	places, err := UsersStores(ctx, r)
@@ -41,6 +40,9 @@ func AreShared(ctx context.Context, r *clusterdir.Run) bool {
 //
 // A copy for tests has the same ancestors as the cluster itself, so their archives go only from a folder of this directory alone.
 func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error) {
+	if err := r.Dir.CheckBackups(); err != nil {
+		return nil, err
+	}
 	record, err := r.Dir.Record()
 	if err != nil {
 		return nil, err
@@ -50,9 +52,9 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 		return nil, err
 	}
 	// The copies go last, so that nothing is lost here while a store cannot be reached.
-	replaced := snapshot.File{Directory: r.Dir.Path(CopiesDir + "/" + snapshot.ReplacedFolder)}
-	for _, place := range append(places, replaced, snapshot.File{Directory: r.Dir.Path(CopiesDir)}) {
-		isSharedFolder := !snapshot.IsStore(place.Name()) && linksCopies(r.Dir)
+	replaced := copiesOf(r.Dir).Replaced()
+	for _, place := range append(places, replaced, copiesOf(r.Dir)) {
+		isSharedFolder := !snapshot.IsStore(place.Name()) && r.Dir.LinksBackups()
 		if isSharedFolder && record.ClusterID == "" {
 			remaining = append(remaining, place.Name())
 			continue
@@ -74,12 +76,6 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 		}
 	}
 	return remaining, nil
-}
-
-// linksCopies also counts a relative link, which no fresh clone could follow, but a copy beside the directory does.
-func linksCopies(dir clusterdir.Directory) bool {
-	_, err := os.Readlink(dir.Path(CopiesDir))
-	return err == nil
 }
 
 // deleteIn goes by the name alone only if the id is unknown and the place is no store, which other clusters may share.

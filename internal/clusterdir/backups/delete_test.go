@@ -102,6 +102,7 @@ func TestCopyDeletesNoAncestorsThroughALink(t *testing.T) {
 	original := snapshottest.Backup{Recipient: must.Get(agekey.Generate()).Recipient().String()}.Write(t, "shared")
 	must.NoError(t, os.Symlink("../shared", "drill/backups"))
 	r := &clusterdir.Run{Dir: "drill", Provider: cloudPlatform{}}
+	must.NoError(t, r.Dir.MarkBackups(t.Context()))
 	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) {
 		record.ClusterID = "id"
 		record.SetFamily(record.Family().Serving(lineage.New(time.Now())))

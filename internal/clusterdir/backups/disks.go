@@ -30,6 +30,9 @@ func copyFromDisks(ctx context.Context, r *clusterdir.Run, v clusterdir.View, do
 	if len(keepers) == 0 {
 		return nil
 	}
+	if err := r.Dir.CheckBackups(); err != nil {
+		return err
+	}
 	state, err := observe(r, v)
 	if err != nil {
 		return err

@@ -15,6 +15,9 @@ import (
 
 // NewestIn returns the path of the newest backup of the directory's cluster in a folder.
 func NewestIn(dir clusterdir.Directory, folder string) (string, error) {
+	if err := dir.CheckBackupsAt(folder); err != nil {
+		return "", err
+	}
 	record, err := dir.Record()
 	if err != nil {
 		return "", err

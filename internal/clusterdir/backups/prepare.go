@@ -252,6 +252,8 @@ func (p *preparer) findImage(ctx context.Context, v clusterdir.View) {
 			"and no clone could restore it. For a cluster that keeps its image, write a directory with imagebuild init."})
 	case err != nil, kept.Version == "": // The comparison of the image has the remedy.
 		p.lacks(ImageGap, "the directory describes no image that has been baked")
+	case kept.IsInUnmountedFolder: // The assessment of the backups has the remedy.
+		p.lacks(ImageGap, "the kept image is out of reach")
 	case len(kept.Tasks) > 0 && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Answers): // A plain up would refuse.
 		p.lacks(ImageGap, "no copy of the image was found", clusterdir.Task{Text: fmt.Sprintf("No copy of the image %s was found, so a restore has to "+
 			"bake one, on Linux. To spare that, copy its file *.image.tar.zst from a colleague to %s.", kept.Version, p.run.Dir.Path(CopiesDir))})

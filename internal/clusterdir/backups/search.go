@@ -46,6 +46,7 @@ type search struct {
 	related       backupfetch.Offers // of all lineages with the cluster's id
 	invalid       backupfetch.Offers // the cluster's archives whose manifest is damaged
 	unlisted      error              // why a place could not be searched
+	unmounted     error              // why [CopiesDir] does not count
 	unopened      error              // why a stranger could not list the stores
 	newest        *Copy              // nil: none is usable
 	rejected      error              // why an archive that is newer than that cannot be used
@@ -57,12 +58,20 @@ func searchCopies(ctx context.Context, r *clusterdir.Run, v clusterdir.View, sta
 	s := &search{run: r, view: v, state: state}
 	s.readBlock(ctx)
 
-	local, unlistedHere := backupfetch.LatestIn(ctx, r.Provider.Cluster().Name, s.owners(), snapshot.File{Directory: r.Dir.Path(CopiesDir)})
+	local, unlistedHere := s.listFolder(ctx)
 	stored, unlistedThere := s.listStores(ctx)
 	s.selectOwn(local, stored)
 	s.unlisted = errors.Join(unlistedHere, unlistedThere)
 	s.chooseNewest(ctx)
 	return s
+}
+
+func (s *search) listFolder(ctx context.Context) (backupfetch.Offers, error) {
+	s.unmounted = s.run.Dir.CheckBackups()
+	if s.unmounted != nil {
+		return nil, nil
+	}
+	return backupfetch.LatestIn(ctx, s.run.Provider.Cluster().Name, s.owners(), copiesOf(s.run.Dir))
 }
 
 // readBlock leaves its errors to the comparison of node.hcl.

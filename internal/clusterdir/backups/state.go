@@ -54,6 +54,9 @@ func GetState(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (State,
 	}
 	s := state.summary()
 	s.Tasks = append(state.tasks(r.Dir), state.fetchTasks(r.Dir)...)
+	if err := r.Dir.CheckBackups(); err != nil {
+		s.Tasks = append(s.Tasks, mountTask(err))
+	}
 	return s, nil
 }
 

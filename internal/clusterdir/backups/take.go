@@ -144,6 +144,9 @@ func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error
 
 func fetchNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (snapshot.Manifest, error) {
 	var none snapshot.Manifest
+	if err := r.Dir.CheckBackups(); err != nil {
+		return none, err
+	}
 	state, err := observe(r, v)
 	if err != nil {
 		return none, err

@@ -17,6 +17,8 @@ type Evidence struct {
 	Version string
 	// Tasks are empty if the image exists.
 	Tasks []clusterdir.Task
+	// IsInUnmountedFolder means that the image belongs in a shared folder, which this computer must mount first.
+	IsInUnmountedFolder bool
 }
 
 // IsRecorded reports whether an admin has last seen the image in an object store.
@@ -25,8 +27,12 @@ func (l *Listing) IsRecorded(w Wanted) bool {
 	return err == nil && l.hasStore && w.Matches(record.StoredImage)
 }
 
-// IsOutOfReach reports whether the image should be in an object store that could not be listed.
-func (l *Listing) IsOutOfReach(w Wanted) bool { return l.Problem != nil && l.IsRecorded(w) }
+// IsOutOfReach reports whether the image should be in an object store or a shared folder that could not be listed.
+func (l *Listing) IsOutOfReach(w Wanted) bool {
+	return l.dependsOnUnmounted() || (l.Problem != nil && l.IsRecorded(w))
+}
+
+func (l *Listing) dependsOnUnmounted() bool { return l.unmounted != nil && !l.hasStore }
 
 // Evidence changes nothing but the note of a reading. It trusts the record for a person who cannot open the object store.
 func (l *Listing) Evidence(ctx context.Context, w Wanted) Evidence {
@@ -40,6 +46,10 @@ func (l *Listing) Evidence(ctx context.Context, w Wanted) Evidence {
 	}
 	if !l.run.IsAdmin() && l.IsRecorded(w) {
 		return Evidence{Version: w.Version}
+	}
+	if l.dependsOnUnmounted() {
+		task := clusterdir.Task{Text: "A restore needs the image " + w.Version + ", but " + hints.Line(l.unmounted) + "."}
+		return Evidence{Version: w.Version, Tasks: []clusterdir.Task{task}, IsInUnmountedFolder: true}
 	}
 	task := clusterdir.Task{Text: l.describeLack(w, context.Cause(ctx))}
 	if l.run.IsAdmin() || l.hasStore { // Nobody else can put a file on this computer.

@@ -53,6 +53,9 @@ func (l *Listing) Keep(ctx context.Context, i clusterdir.Image) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if err := dir.CheckBackups(); err != nil {
+		return err
+	}
 	return l.put(ctx, c, l.local(), archive)
 }
 

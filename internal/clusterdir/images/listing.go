@@ -30,6 +30,8 @@ type Listing struct {
 	stores []objectstore.Store // that were listed
 	// unusable is why [Listing.Kept] has passed over a copy in a store. It may be nil.
 	unusable error
+	// unmounted is why [clusterdir.BackupsDir] was not listed. It may be nil.
+	unmounted error
 	// hasStore is also true if the store could not be listed.
 	hasStore bool
 }
@@ -37,7 +39,10 @@ type Listing struct {
 // List looks in [clusterdir.BackupsDir], beside the archive of a restore, and for an admin in the object stores.
 func List(ctx context.Context, r *clusterdir.Run) *Listing {
 	l := &Listing{run: r}
-	l.add(ctx, l.local())
+	l.unmounted = r.Dir.CheckBackups()
+	if l.unmounted == nil {
+		l.add(ctx, l.local())
+	}
 	if archive := r.Options.Restore; archive != "" {
 		l.add(ctx, snapshot.File{Directory: folderOf(archive)})
 	}
@@ -45,6 +50,8 @@ func List(ctx context.Context, r *clusterdir.Run) *Listing {
 	l.hasStore = !errors.Is(err, stores.ErrNone)
 	if l.hasStore {
 		l.Problem = errors.Join(l.Problem, err)
+	} else {
+		l.Problem = errors.Join(l.Problem, l.unmounted)
 	}
 	for _, store := range all {
 		if l.add(ctx, store) {
@@ -66,7 +73,7 @@ func (l *Listing) openStores(ctx context.Context) ([]objectstore.Store, error) {
 }
 
 func (l *Listing) local() objectstore.Store {
-	return snapshot.File{Directory: l.run.Dir.Path(clusterdir.BackupsDir)}
+	return snapshot.Copies(l.run.Dir.Path(clusterdir.BackupsDir))
 }
 
 func folderOf(archive string) string {

@@ -30,6 +30,18 @@ func (s failFast) List(ctx context.Context) ([]objectstore.Object, error) {
 	return unlessTimedOut(ctx, s, s.Store.List)
 }
 
+// KeepsVersions is that of [objectstore.Versioned], for a store that [Open] has returned.
+func KeepsVersions(ctx context.Context, store objectstore.Store, name string) (bool, error) {
+	if wrapper, isWrapped := store.(failFast); isWrapped {
+		store = wrapper.Store
+	}
+	versioned, canTell := store.(objectstore.Versioned)
+	if !canTell {
+		return false, errors.New("this type of store cannot be asked")
+	}
+	return versioned.KeepsVersions(ctx, name)
+}
+
 func unlessTimedOut[T any](ctx context.Context, s failFast, list func(context.Context) ([]T, error)) ([]T, error) {
 	if earlier, hasTimedOut := s.timeouts.Load(s.Name()); hasTimedOut {
 		return nil, earlier.(error)

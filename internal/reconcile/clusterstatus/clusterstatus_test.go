@@ -109,7 +109,10 @@ func healthyCluster(t *testing.T) *cluster {
 	for name, content := range directoryFiles() {
 		c.write(name, content)
 	}
-	must.Do(os.Symlink(t.TempDir(), c.dir.Path(backups.CopiesDir)))
+	shared := t.TempDir()
+	must.Do(os.Chmod(shared, 0o700)) // The tests write there with the modes of a node.
+	must.Do(os.Symlink(shared, c.dir.Path(backups.CopiesDir)))
+	must.Do(c.dir.MarkBackups(t.Context()))
 	c.describeImage()
 	now := time.Now()
 	event := operator.BackupEvent{At: now.Add(-3 * time.Hour), ClusterID: "id"}

@@ -57,6 +57,11 @@ func (s *served) useStore(id string) {
 		}
 		fmt.Fprint(w, "<Result></Result>")
 	}))
+	s.useStoreAt(store, id)
+	s.unshareBackups()
+}
+
+func (s *served) useStoreAt(store *httptest.Server, id string) {
 	s.t.Cleanup(store.Close)
 	s.site.sink = fmt.Sprintf("sink \"s3\" {\nbucket = \"backups\"\nregion = \"eu-west-2\"\nendpoint = %q\nca_pem = %q\n}", store.URL, certtest.PEM(store.Certificate()))
 	s.useBucket()
@@ -67,7 +72,6 @@ func (s *served) useStore(id string) {
 	}
 	s.t.Setenv("AWS_ACCESS_KEY_ID", "valid")
 	s.t.Setenv("AWS_SECRET_ACCESS_KEY", "valid")
-	s.unshareBackups()
 }
 
 func TestRecoveryCountsOnlyWhatAStrangerWouldHave(t *testing.T) {
