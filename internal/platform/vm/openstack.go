@@ -14,7 +14,7 @@ var openstack = product{
 	console: "shown by openstack console log show %s",
 
 	create: `: "${NETWORK:?name the network}" "${FLAVOR:?name a flavor with 2 processors and 8 GiB}" "${DISK_GIB:=64}"
-: "${SECURITY_GROUP:?name a group that admits the TCP ports 8200, 8201, 9810 and 9811}"
+: "${SECURITY_GROUP:?name a group that admits the TCP ports 8200, 8201, 8220, 9810 and 9811}"
 
 server=$(openstack server list --name "^$name\$" -f value -c ID)
 if [ -n "$server" ]; then

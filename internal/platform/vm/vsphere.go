@@ -47,6 +47,8 @@ if [ "$stage" = "$configuring" ]; then
   govc vm.network.change -vm "$name" -net "$GOVC_NETWORK" -net.address "$mac" ethernet-0
   echo "$devices" | grep -q VirtualSerialPort || govc device.serial.add -vm "$name"
   govc device.serial.connect -vm "$name" "[$GOVC_DATASTORE] $name/console.log"
+  # Otherwise each later start waits until somebody says what to do with the existing file.
+  govc vm.change -vm "$name" -e answer.msg.serial.file.open=Append
   # The seed must stay attached. It is a CD, because every process of a guest can read guestinfo.
   govc datastore.upload "$name.iso" "$name/seed.iso"
   echo "$devices" | grep -q VirtualCdrom || govc device.cdrom.add -vm "$name"
@@ -79,6 +81,8 @@ vm=$(govc find / -type m -name "$name")
 running=$(govc find / -type m -name "$name" -runtime.powerState poweredOn)
 [ -z "$running" ] || govc vm.power -off "$name"
 govc datastore.upload "$name.iso" "$name/seed.iso"
+# A machine that lacks this answer waits at its start, because the file of its console exists.
+govc vm.change -vm "$name" -e answer.msg.serial.file.open=Append
 govc vm.power -on "$name"
 `,
 

@@ -131,7 +131,7 @@ func (v *vCenter) requireRunningNode() {
 		v.ask("device.info", "-json", "-vm", name, "disk-*", "cdrom-*", "serialport-*", "ethernet-*")
 	for _, want := range []string{`Power state: +poweredOn`, `Memory: +8192MB`, `CPU: +2 `, `dbDefault.file0: +db.der`, `secure true`,
 		`MAC Address: +` + v.machine.MAC, `"portgroupKey": "dvportgroup-`, `"capacityInBytes": ` + strconv.Itoa(64<<30),
-		name + `/seed.iso"`, name + `/console.log"`} {
+		name + `/seed.iso"`, name + `/console.log"`, `answer.msg.serial.file.open: +Append`} {
 		if !regexp.MustCompile(want).MatchString(described) {
 			v.t.Fatalf("the machine lacks %s:\n%s", want, described)
 		}
