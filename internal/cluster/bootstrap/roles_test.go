@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
 // logins is a bootstrapped cluster on a node's default settings, and a client for each policy.
@@ -296,14 +297,21 @@ func (r *logins) adminEnforcesMFAElsewhere(t *testing.T) {
 	accessor := a.may(t, `POST sys/auth/staff {"type":"userpass"}`, "GET sys/auth/staff").Data["accessor"]
 	method := a.may(t, `POST identity/mfa/method/totp {"issuer":"example"}`).Data["method_id"]
 	group := a.may(t, `POST identity/group {"name":"with-mfa"}`).Data["id"]
+	byAccessor := fmt.Sprintf(`"auth_method_accessors":%q`, accessor)
+	// This server turns the value into a list first, and no rule can tell that from a list with the nodes' accessor.
+	refusesAccessors := r.v.w.product == "openbao" && !r.v.w.release.Before(release.Version{Major: 2, Minor: 7, Patch: 4})
 	for _, target := range []string{
 		`"auth_method_types":"userpass"`,
 		`"auth_method_types":["userpass"]`,
-		fmt.Sprintf(`"auth_method_accessors":%q`, accessor),
+		byAccessor,
 		fmt.Sprintf(`"auth_method_accessors":[],"auth_method_types":[],"identity_group_ids":[%q]`, group),
 	} {
 		const enforcement = "identity/mfa/login-enforcement/staff"
 		create := fmt.Sprintf(`POST %s {"mfa_method_ids":[%q],%s}`, enforcement, method, target)
+		if target == byAccessor && refusesAccessors {
+			a.mayNot(t, create)
+			continue
+		}
 		a.may(t, create, "GET "+enforcement, "DELETE "+enforcement)
 	}
 }
