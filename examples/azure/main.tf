@@ -4,8 +4,6 @@ provider "azurerm" {
   subscription_id = var.subscription_id
   features {}
 
-  # By default, the provider registers many more, which needs rights in the whole subscription.
-  resource_provider_registrations = "none"
   resource_providers_to_register = [
     "Microsoft.Compute", "Microsoft.KeyVault", "Microsoft.ManagedIdentity", "Microsoft.Network", "Microsoft.Storage",
   ]

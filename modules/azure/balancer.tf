@@ -12,6 +12,13 @@ resource "azurerm_lb" "api" {
     subnet_id = data.azurerm_subnet.node.id
     zones     = var.zones
   }
+
+  lifecycle {
+    precondition {
+      condition     = !module.node_config.issues_itself || var.tls_secret != null
+      error_message = "A node cannot reach itself through the load balancer, so with this pki_address it needs tls_secret."
+    }
+  }
 }
 
 resource "azurerm_lb_backend_address_pool" "api" {
@@ -57,12 +64,17 @@ locals {
   dns_zone = var.dns_record == null ? null : regex(
     "(?i)/resourceGroups/(?P<group>[^/]+)/.*/(?P<name>[^/]+)$", var.dns_record.zone_id,
   )
+
+  # This is the provider's own spelling. With another, it would refuse the id, or replace the record.
+  dns_zone_id = var.dns_record == null ? null : format(
+    "/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/privateDnsZones/%s",
+    data.azurerm_client_config.current.subscription_id, local.dns_zone.group, local.dns_zone.name,
+  )
 }
 
 resource "azurerm_private_dns_a_record" "api" {
   count               = var.dns_record == null ? 0 : 1
-  resource_group_name = local.dns_zone.group
-  zone_name           = local.dns_zone.name
+  private_dns_zone_id = local.dns_zone_id
   name                = trimsuffix(replace(lower(var.hostname), "/^${local.dns_zone.name}$/", "@"), ".${local.dns_zone.name}")
   ttl                 = 300
   records             = [azurerm_lb.api.private_ip_address]

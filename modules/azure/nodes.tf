@@ -30,7 +30,22 @@ resource "azapi_resource" "nodes" {
   depends_on = [azurerm_lb_rule.api, time_sleep.permissions]
 }
 
+data "azapi_resource_list" "scale_sets" {
+  count                  = var.encryption_at_host ? 0 : 1
+  type                   = "Microsoft.Compute/virtualMachineScaleSets@2024-11-01"
+  parent_id              = data.azurerm_resource_group.cluster.id
+  response_export_values = ["value"]
+}
+
 locals {
+  encrypts_now = anytrue([
+    for set in try(data.azapi_resource_list.scale_sets[0].output.value, []) :
+    try(set.properties.virtualMachineProfile.securityProfile.encryptionAtHost, false) if set.name == var.name
+  ])
+
+  # A subscription without the feature refuses the property, even if it is false. So false is sent only to turn it off.
+  encryption = var.encryption_at_host || local.encrypts_now ? { encryptionAtHost = var.encryption_at_host } : {}
+
   scale_set = {
     sku   = { name = var.vm_size, capacity = module.node_config.size }
     zones = [for zone in var.zones : zone]
@@ -45,11 +60,10 @@ locals {
       virtualMachineProfile = {
         userData = base64encode(local.node_config)
 
-        securityProfile = {
-          securityType     = "TrustedLaunch"
-          encryptionAtHost = var.encryption_at_host
-          uefiSettings     = { vTpmEnabled = true, secureBootEnabled = var.secure_boot }
-        }
+        securityProfile = merge(local.encryption, {
+          securityType = "TrustedLaunch"
+          uefiSettings = { vTpmEnabled = true, secureBootEnabled = var.secure_boot }
+        })
 
         # The first boot creates the partitions for the data and the audit log on the last of these disks.
         storageProfile = {

@@ -20,16 +20,22 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
-var azure = mockedCloud{name: "azure", provider: "azurerm", adapt: withoutAzapi}
+var azure = mockedCloud{name: "azure", provider: "azurerm", adapt: forCondaForge}
 
-// withoutAzapi turns each scale set of a workspace into a terraform_data with the same arguments, because conda-forge
-// has no azapi provider.
-func withoutAzapi(w *terraform.Workspace) {
+// forCondaForge adapts a workspace to the providers of conda-forge. It has no azapi, so each scale set becomes a terraform_data
+// with the same arguments, and their list a data source that the tests override. Its azurerm is of version 4, in which a DNS
+// record names its zone in two parts.
+func forCondaForge(w *terraform.Workspace) {
 	edits := [][2]string{
 		{`(?s)    azapi = \{.*?\n    \}\n|(mock_)?provider "azapi" \{[^}]*\}`, ``},
 		{`(?s)(resource "azapi_resource" "nodes" \{)(.*?)\n  identity \{(.*?)(\n  (lifecycle|depends_on) )`,
 			"${1}\ninput = {${2}\nidentity = {${3}\n}${4}"},
+		{`(?s)data "azapi_resource_list" ("\w+" \{\n.*?\n).*?\n\}`, "data \"terraform_remote_state\" ${1}backend = \"local\"\n}"},
+		{`azapi_resource_list`, `terraform_remote_state`},
+		{`(scale_sets\[0\]\.|values = \{ )output\b`, `${1}outputs`},
 		{`azapi_resource`, `terraform_data`},
+		{`("hashicorp/azurerm"\s+version = )"~> 5\.\d+"`, `${1}"~> 4.0"`},
+		{`private_dns_zone_id = (.+)`, "zone_name = basename(${1})\nresource_group_name = split(\"/\", ${1})[4]"},
 	}
 	err := filepath.WalkDir(filepath.Join(w.Dir, "..", ".."), func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !strings.Contains(entry.Name(), ".tf") || !entry.Type().IsRegular() {
@@ -92,7 +98,7 @@ func TestAzureClusterOfTheReleasedExampleMovesToTheModule(t *testing.T) {
 	edit(w, "cluster.tftest.hcl",
 		`override_during`, `#`, // an apply would invent other values than its plan
 		`"time" {}`, "\"time\" {\n"+`mock_resource "time_sleep" { defaults = { id = "2026-01-01T00:00:00Z" } }`+"\n}")
-	withoutAzapi(w)
+	forCondaForge(w)
 	w.Init()
 	plans, failures := runTests(w)
 

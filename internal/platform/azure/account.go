@@ -22,7 +22,7 @@ const (
 	computeVersion       = "?api-version=2024-11-01"
 	galleryVersion       = "?api-version=2024-03-03"
 	interfacesVersion    = "?api-version=2018-10-01"
-	keyVaultVersion      = "?api-version=2023-07-01"
+	keyVaultVersion      = "?api-version=2026-02-01"
 	networkVersion       = "?api-version=2024-05-01"
 	resourcesVersion     = "?api-version=2021-04-01"
 	storageVersion       = "?api-version=2023-05-01"

@@ -69,7 +69,7 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 		c := newClient(t, []apitest.Exchange{
 			{Request: `PUT .*/roleAssignments/.*Bearer manages.*"principalId":"alice"`, Status: 409},
 			{Request: "PUT .*/galleries/store" + tagged}, {Request: "GET .*/galleries/store", Answer: ready},
-			{Request: `PUT .*/vaults/store\?.*"accessPolicies":\[\].*"tenantId":"tenant"` + tagged},
+			{Request: `PUT .*/vaults/store\?api-version=2026-02-01 .*"accessPolicies":\[\].*"tenantId":"tenant"` + tagged},
 			{Request: "GET .*/vaults/store", Answer: ready},
 			{Request: `PUT .*/storageAccounts/store\?` + tagged, Status: 202},
 			{Request: `GET .*/storageAccounts/store\?`, Status: 404},
@@ -80,7 +80,7 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 			container, {Request: "GET " + blob, Status: 403},
 			container, {Request: "GET " + blob, Status: 404},
 			{Request: "PUT " + blob + ".*BlockBlob"},
-			{Request: `PUT .*/vaults/store/secrets/tls\?.*"value":"PEM"`},
+			{Request: `PUT .*/vaults/store/secrets/tls\?api-version=2026-02-01 .*"value":"PEM"`},
 		})
 		c.tags = map[string]string{"team": "security"}
 		must.NoError(t, c.CreateStore(t.Context()))

@@ -4,7 +4,6 @@ package azure
 import (
 	_ "embed"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -40,7 +39,6 @@ func Platform() scalinggroup.Cloud {
 		),
 		StoreArgument: storeArgument,
 		Program:       "az",
-		Environment:   environment,
 		Precious: []string{
 			"azapi_resource", "azurerm_key_vault", "azurerm_key_vault_key", "azurerm_storage_account",
 			"azurerm_storage_container", "azurerm_user_assigned_identity",
@@ -72,19 +70,4 @@ func Platform() scalinggroup.Cloud {
 		},
 		Account: open,
 	}
-}
-
-// environment keeps azurerm from registering resource providers, unless the user has chosen otherwise. azurerm has an older
-// and a newer setting for that, and refuses to get both.
-func environment(root *scalinggroup.Root) []string {
-	const older, newer = "ARM_SKIP_PROVIDER_REGISTRATION", "ARM_RESOURCE_PROVIDER_REGISTRATIONS"
-	switch {
-	case root.Contains(`resource_provider_registrations = "none"`):
-		return []string{older + "=false"} // The shell may have it, and the root already says the same.
-	case root.Contains("resource_provider_registrations"), root.Contains("skip_provider_registration"):
-		return nil
-	case os.Getenv(older) != "", os.Getenv(newer) != "":
-		return nil
-	}
-	return []string{newer + "=none"} // A stored root may lack the argument.
 }

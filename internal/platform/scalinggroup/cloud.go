@@ -21,8 +21,6 @@ type Cloud struct {
 	Permissions []string
 	// StoreArgument is the argument of the root that names the store.
 	StoreArgument string
-	// Environment returns further variables for Terraform, as NAME=VALUE. It may be nil.
-	Environment func(*Root) []string
 	// Program is what the module's scripts call.
 	Program string
 	// Precious are the types of the resources without which the cluster or its data is lost.

@@ -51,9 +51,6 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 func (s *Provider) newDriver(r *clusterdir.Run, v clusterdir.View, seen accountState) *driver {
 	p := &driver{Provider: s, run: r, view: v, seen: seen}
 	p.terraform = &terraform{run: r, module: s.cloud.Name()}
-	if s.cloud.Environment != nil {
-		p.terraform.environment = s.cloud.Environment(s.root)
-	}
 	return p
 }
 

@@ -186,13 +186,6 @@ func (r *Root) Has(name string) bool {
 	return found
 }
 
-// Contains reports whether a piece of HCL occurs anywhere in the files, outside of comments and in any layout.
-func (r *Root) Contains(piece string) bool {
-	const endOfFile = `""`
-	words := wordsOf([]byte(piece), hcl.Range{})
-	return bytes.Contains(r.words, bytes.TrimSuffix(words, []byte(endOfFile)))
-}
-
 // Text returns an argument that must be a string. Otherwise the directory cannot be opened.
 func (r *Root) Text(name string) string { return argument[string](r, name, "text") }
 

@@ -9,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/modules"
@@ -23,11 +25,10 @@ const (
 
 // terraform runs Terraform or OpenTofu in the directory.
 type terraform struct {
-	run         *clusterdir.Run
-	module      string
-	environment []string
-	program     string
-	connected   bool // to its backend
+	run       *clusterdir.Run
+	module    string
+	program   string
+	connected bool // to its backend
 }
 
 // outputs are those of the module.
@@ -44,7 +45,7 @@ func (t *terraform) command(arguments []string) clusterdir.Command {
 		// The user's own flags could turn the lock off, or apply only a part.
 		"TF_CLI_ARGS=-no-color", "TF_CLI_ARGS_plan=", "TF_CLI_ARGS_apply=",
 	}
-	return clusterdir.Command{Program: t.program, Arguments: arguments, Environment: append(own, t.environment...)}
+	return clusterdir.Command{Program: t.program, Arguments: arguments, Environment: own}
 }
 
 // do shows the command and its output.
@@ -84,6 +85,11 @@ func (t *terraform) install(ctx context.Context, flags ...string) (err error) {
 		return err
 	}
 	_, err = t.ask(ctx, append([]string{"init"}, flags...)...)
+	// Terraform keeps the providers that its lock file names, even if the modules of this release require newer ones.
+	if err != nil && strings.Contains(err.Error(), "-upgrade") {
+		upgrade := hints.Quote(t.program, "-chdir="+string(t.run.Dir), "init", "-upgrade", "-backend=false")
+		return hints.With(err, "select providers that suit this release with "+upgrade+", and commit .terraform.lock.hcl")
+	}
 	return err
 }
 

@@ -108,6 +108,11 @@ run "the_defaults_open_nothing_and_name_the_identity_everywhere" {
   }
 
   assert {
+    condition     = local.scale_set.properties.virtualMachineProfile.securityProfile.encryptionAtHost
+    error_message = "The hosts must encrypt the disks."
+  }
+
+  assert {
     condition     = azurerm_storage_account.backup.blob_properties[0].container_delete_retention_policy[0].days == 30
     error_message = "A node could destroy the backups with their container."
   }
@@ -155,7 +160,7 @@ run "the_settings_reach_the_machines_and_the_firewall" {
     egress         = ["db.example.net:5432"]
     extra_config   = "server { ui = true }"
     dns_record = {
-      zone_id = "/subscriptions/0/resourceGroups/dns/providers/Microsoft.Network/privateDnsZones/example.net"
+      zone_id = "/subscriptions/0/resourcegroups/dns/providers/Microsoft.Network/privateDnsZones/example.net"
     }
   }
 
@@ -188,8 +193,8 @@ run "the_settings_reach_the_machines_and_the_firewall" {
   }
 
   assert {
-    condition = (
-      azurerm_private_dns_a_record.api[0].name == "vault" && azurerm_private_dns_a_record.api[0].resource_group_name == "dns"
+    condition = azurerm_private_dns_a_record.api[0].name == "vault" && endswith(
+      local.dns_zone_id, "/resourceGroups/dns/providers/Microsoft.Network/privateDnsZones/example.net",
     )
     error_message = "The record is not for hostname."
   }
@@ -206,6 +211,54 @@ run "the_port_for_clients_passes_the_load_balancer" {
     condition     = azurerm_lb_rule.clients[0].backend_port == 8443 && contains(local.rules[0].ports, 8443)
     error_message = "The clients cannot reach their listener."
   }
+}
+
+run "a_subscription_without_encryption_at_host_never_gets_the_property" {
+  command = plan
+
+  variables {
+    encryption_at_host = false
+  }
+
+  override_data {
+    target = data.azapi_resource_list.scale_sets
+    values = { output = { value = [{ name = "vault-prod", properties = { virtualMachineProfile = { securityProfile = {} } } }] } }
+  }
+
+  assert {
+    condition     = !can(local.scale_set.properties.virtualMachineProfile.securityProfile.encryptionAtHost)
+    error_message = "Azure refuses the property, whatever its value."
+  }
+}
+
+run "encryption_at_host_can_be_turned_off" {
+  command = plan
+
+  variables {
+    encryption_at_host = false
+  }
+
+  override_data {
+    target = data.azapi_resource_list.scale_sets
+    values = { output = { value = [{
+      name = "vault-prod", properties = { virtualMachineProfile = { securityProfile = { encryptionAtHost = true } } }
+    }] } }
+  }
+
+  assert {
+    condition     = local.scale_set.properties.virtualMachineProfile.securityProfile.encryptionAtHost == false
+    error_message = "The scale set would keep its setting."
+  }
+}
+
+run "nodes_that_would_ask_themselves_for_a_certificate_are_refused" {
+  command = plan
+
+  variables {
+    pki_address = "https://vault.example.net:8200"
+  }
+
+  expect_failures = [azurerm_lb.api]
 }
 
 run "a_first_vault_reads_its_certificate_from_a_secret" {

@@ -25,6 +25,7 @@ const (
 	dnsVersion           = "2020-06-01"
 	featuresVersion      = "2021-07-01"
 	galleryVersion       = "2024-03-03"
+	keyVaultVersion      = "2026-02-01"
 	networkVersion       = "2024-05-01"
 	policyVersion        = "2022-03-01"
 	resourcesVersion     = "2021-04-01"

@@ -21,16 +21,16 @@ func (c *checker) outlines() []outline {
 	if len(c.Zones) > 0 {
 		replication = "Standard_ZRS"
 	}
-	security := object{
-		"securityType": "TrustedLaunch", "encryptionAtHost": c.EncryptionAtHost,
-		"uefiSettings": object{"vTpmEnabled": true, "secureBootEnabled": c.SecureBoot},
+	security := object{"securityType": "TrustedLaunch", "uefiSettings": object{"vTpmEnabled": true, "secureBootEnabled": c.SecureBoot}}
+	if c.EncryptionAtHost {
+		security["encryptionAtHost"] = true
 	}
 	all := []outline{
 		{"Microsoft.Compute/virtualMachineScaleSets", computeVersion, object{
 			"sku": object{"name": c.VMSize}, "zones": c.Zones,
 			"properties": object{"virtualMachineProfile": object{"securityProfile": security}},
 		}},
-		{"Microsoft.KeyVault/vaults", "2023-07-01", object{"properties": object{
+		{"Microsoft.KeyVault/vaults", keyVaultVersion, object{"properties": object{
 			"enableRbacAuthorization": true, "enablePurgeProtection": true, "enableSoftDelete": true, "publicNetworkAccess": "Enabled",
 		}}},
 		{"Microsoft.Storage/storageAccounts", "2023-05-01", object{
