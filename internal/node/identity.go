@@ -1,7 +1,5 @@
 package node
 
-import "strings"
-
 // IdentityPath is the [Identity] that configure writes for the agent.
 const IdentityPath = "/run/hostcheck/node.json"
 
@@ -51,11 +49,6 @@ type Identity struct {
 	StopOnDrift bool `json:"stop_on_drift,omitempty"`
 	// DogStatsDRelay is set by configure if the server sends metrics to DogStatsD.
 	DogStatsDRelay Relay `json:"dogstatsd_relay,omitzero"`
-}
-
-// SharesAPIAddr reports whether api_addr has the name that all members have in common, which is their load balancer's.
-func (id Identity) SharesAPIAddr() bool {
-	return id.Join.ServerName != "" && strings.EqualFold(Host(id.APIAddr), id.Join.ServerName)
 }
 
 // MembersPath lists the members that the agent has last seen.

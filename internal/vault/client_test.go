@@ -324,13 +324,19 @@ func TestRefusedToken(t *testing.T) {
 }
 
 func TestRetryLocationIsReportedAsARedirect(t *testing.T) {
-	standby := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	standby := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Location", httpclient.RetryLocation)
+		if r.URL.Path == "/v1/older" {
+			w.Header().Set("Location", "https://standby.invalid:try-again/")
+		}
 		w.WriteHeader(http.StatusTemporaryRedirect)
 	}))
 	defer standby.Close()
 	own := New(Options{Address: standby.URL, Timeout: time.Minute})
 	for _, client := range []*Client{own, Over(standby.Client().Transport, standby.URL, time.Minute)} {
+		if err := client.Write(t.Context(), "older", nil, struct{}{}, nil); !NotForwarded(err) {
+			t.Errorf("from an older node: got %v, want a redirect", err)
+		}
 		if err := client.Write(t.Context(), "secret/a", nil, struct{}{}, nil); !NotForwarded(err) {
 			t.Errorf("got %v, want a redirect", err)
 		}

@@ -1,26 +1,36 @@
 package httpclient
 
-import "net/http"
+import (
+	"net/http"
+	"net/url"
+)
 
-// RetryLocation is the Location of a standby's redirects if all members announce the address of their load balancer.
+// RetryLocation is the Location of all redirects of a node's server.
 //
-// A standby redirects requests for about a second after each change of the active node. With the real location, Vault's
-// Go client would ask the same standby again, and report the second redirect as a success, although nothing was written
-// (issue 5813 of hashicorp/vault). net/http cannot parse this location, so that client retries after its usual pause.
-// No other client can follow it either. It must be absolute, because curl resolves even a mere fragment to another path.
-const RetryLocation = "https://standby.invalid:try-again/"
+// A standby redirects requests for about a second after each change of the active node, to a load balancer or to a node
+// that may redirect them again. Vault's Go client reports the second redirect as a success, although nothing was read or
+// written (issue 5813 of hashicorp/vault). Each part of this location makes such a request fail:
+//
+//   - net/http cannot parse the path, so Vault's Go client retries after its usual pause.
+//   - OkHttp and HttpURLConnection can parse it, and fail to connect. They would return a redirect that they cannot parse
+//     as the result, which Spring reads as a missing secret.
+//   - The port keeps the token from a web server that a resolver offers for unknown names.
+const RetryLocation = "https://standby.invalid:1/%try-again"
 
-// RetryLocationReader is a transport that replaces [RetryLocation] with the request's URL, so that the caller gets the
-// redirect instead of an error.
+// RetryLocationReader is a transport that replaces a redirect's location with the request's URL if it cannot be parsed,
+// like [RetryLocation] and that of older nodes. The caller then gets the redirect instead of an error.
 type RetryLocationReader struct{ http.RoundTripper }
 
 // RoundTrip implements [http.RoundTripper].
 func (t RetryLocationReader) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.RoundTripper.RoundTrip(request)
-	if err == nil && response.Header.Get("Location") == RetryLocation {
+	if err != nil || response.StatusCode != http.StatusTemporaryRedirect {
+		return response, err
+	}
+	if _, invalid := url.Parse(response.Header.Get("Location")); invalid != nil {
 		response.Header.Set("Location", request.URL.String())
 	}
-	return response, err
+	return response, nil
 }
 
 // CloseIdleConnections serves [http.Client.CloseIdleConnections].

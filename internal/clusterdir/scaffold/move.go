@@ -29,7 +29,7 @@ func (d *draft) moveAdvice(dir clusterdir.Directory) []string {
 		"With a root token of the existing cluster, create the roles:"+indented(hints.Quote(install...)),
 		"Let the old servers' firewalls admit the new nodes at the API port and the cluster port.")
 	if !node.Templated(c.APIAddr) {
-		advice = append(advice, "Each node announces its own address instead of "+c.APIAddr+". Let clients that follow redirects reach it.")
+		advice = append(advice, "Each node announces its own address instead of "+c.APIAddr+". Until the old servers have left, let clients that follow redirects reach it.")
 	}
 	if name := d.clientCAWithoutAdmins(); name != "" {
 		advice = append(advice, "The API requires a client certificate (tls_require_and_verify_client_cert). So that the admins can log in, "+

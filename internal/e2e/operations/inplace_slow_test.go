@@ -13,9 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/vault/api"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
@@ -45,7 +44,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM)}}
 	vaultclient.OfferOperator(transport, s.sessions[operator.Operator].Certificate())
 	web := &http.Client{Transport: transport}
-	servers, err := api.NewClient(&api.Config{Address: "https://" + host(0) + ":8200", HttpClient: web})
+	servers, err := apiclient.New("https://"+host(0)+":8200", transport)
 	must.NoError(s.t, err)
 	servers.SetToken(string(token))
 	err = (&rollout.Rollout{

@@ -58,7 +58,7 @@ func ServerConfig(p server.Product, c node.Config, baked Baked) []byte {
 
 	for _, l := range c.OpenListeners(baked.APIPort, baked.ClusterPort, TLSDirectory(p)+"/ca.crt") {
 		w.newline()
-		w.block("listener", []string{"tcp"}, func() { listener(p, w, l, baked, c.SharesAPIAddr()) })
+		w.block("listener", []string{"tcp"}, func() { listener(p, w, l, baked) })
 	}
 
 	w.newline()
@@ -78,7 +78,7 @@ func ServerConfig(p server.Product, c node.Config, baked Baked) []byte {
 	return w.bytes()
 }
 
-func listener(p server.Product, w *hclWriter, l node.OpenListener, baked Baked, sharesAPIAddr bool) {
+func listener(p server.Product, w *hclWriter, l node.OpenListener, baked Baked) {
 	// The API's has both address families; the firewall restricts the clients.
 	w.set("address", l.Address.String())
 	w.set("cluster_address", l.Cluster.String())
@@ -95,7 +95,8 @@ func listener(p server.Product, w *hclWriter, l node.OpenListener, baked Baked, 
 		presets = append(presets, preset{name, limits[name]})
 	}
 	w.merge(p, l.Settings, "address", presets...)
-	w.block("custom_response_headers", nil, func() { headers(p, w, l.Settings.Block(settings.Headers), sharesAPIAddr) })
+	// In a block, HCL 2 would refuse the quoted name of a status.
+	w.object("custom_response_headers", func() { headers(p, w, l.Settings.Block(settings.Headers)) })
 	w.blocks(p, l.Settings, settings.Headers)
 	if p.ID == "openbao" {
 		// The defaults since 2.5.0 and 2.5.3. Before, the second key is unknown, and generating a root token needs key shares alone.
@@ -104,14 +105,11 @@ func listener(p server.Product, w *hclWriter, l node.OpenListener, baked Baked, 
 	}
 }
 
-func headers(p server.Product, w *hclWriter, written *settings.Block, sharesAPIAddr bool) {
+func headers(p server.Product, w *hclWriter, written *settings.Block) {
 	usual := written.Block(settings.Headers + ".default")
 	w.object("default", func() { w.merge(p, usual, "", preset{settings.HSTS, []string{settings.HSTSDefault}}) })
-	var redirects *settings.Block
-	if sharesAPIAddr {
-		redirects = written.Block(settings.RedirectHeaders)
-		w.object(`"307"`, func() { w.merge(p, redirects, "", preset{"Location", []string{httpclient.RetryLocation}}) })
-	}
+	redirects := written.Block(settings.RedirectHeaders)
+	w.object(`"307"`, func() { w.merge(p, redirects, "", preset{"Location", []string{httpclient.RetryLocation}}) })
 	if written == nil {
 		return
 	}

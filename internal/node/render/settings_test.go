@@ -83,21 +83,17 @@ func TestEmptyServerBlockChangesNothing(t *testing.T) {
 	}
 }
 
-func TestOnlyASharedAPIAddrMakesClientsRetryARedirect(t *testing.T) {
+func TestEveryListenerMakesClientsRetryARedirect(t *testing.T) {
 	const ownHeader = `server { listener "tcp" { custom_response_headers { "307" = { "X-Team" = ["a"] } } } }`
-	join := func(serverName string) string {
-		return "join {\nsrv = \"_vault._tcp.example\"\nserver_name = \"" + serverName + "\"\n}\n"
-	}
 	for _, server := range []string{"vault", "openbao"} {
 		b := compile(t, server, nil)
 		for _, c := range []struct {
 			blocks                 string
 			locations, differences int
 		}{
-			{"", 0, 0},
-			{join("vault.example"), 0, 0},
-			{join("node.example"), 1, 0},
-			{join("node.example") + ownHeader, 1, 1},
+			{"", 1, 0},
+			{ownHeader, 1, 1},
+			{`server { listener "tcp" { address = "127.0.0.1:8300" } }`, 2, 1},
 		} {
 			content, err := rendered(t, b, c.blocks)
 			failed, differences := verify(t, b, content)

@@ -48,8 +48,8 @@ func (p *planner) reach() {
 		}
 	}
 	if found := unreachableAmong(apiAddrs); found != "" {
-		p.find(Blocker, "api_addr", "No node can reach a member's API at "+found+". Nodes redirect clients to the address that "+
-			"the active member announces, and the rollout connects to it.",
+		p.find(Blocker, "api_addr", "No node can reach a member's API at "+found+". The rollout connects to the address that "+
+			"the active member announces.",
 			"On the old member, set api_addr to an address that other machines reach and that its certificate contains. "+
 				"VAULT_API_ADDR overrides the setting. Then restart the member (see imagebuild help move-addresses).")
 	}

@@ -70,7 +70,7 @@ func (c *Client) Write(ctx context.Context, path string, in, out any) error {
 }
 
 // Do sends a request, and decodes the response into out, which may be nil. A read that the address fails to serve is
-// repeated. A write is repeated only if it has certainly not been executed.
+// repeated. A write is repeated only if it has certainly not been executed, or if a standby asks for that by a redirect.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	r := request{method: method, path: path, body: in}
 	reads := method == http.MethodGet
@@ -82,7 +82,8 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 		if reads && anotherMayServe {
 			body, err = c.attempt(ctx, r)
 		}
-		repeatable := notExecuted(err) || (reads && unserved(err))
+		redirected := vault.StatusCode(err) == http.StatusTemporaryRedirect
+		repeatable := notExecuted(err) || redirected || (reads && unserved(err))
 		if !repeatable {
 			break
 		}

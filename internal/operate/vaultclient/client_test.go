@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/httpclient"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -54,6 +55,20 @@ func TestOnlyHarmlessRequestsAreRepeated(t *testing.T) {
 				t.Errorf("%v after %d requests, want %d", err, requests.Load(), c.want)
 			}
 		})
+	}
+}
+
+func TestWriteOutlastsTheRedirectsOfAStandby(t *testing.T) {
+	var requests atomic.Int32
+	standby := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) <= 2 {
+			w.Header().Set("Location", httpclient.RetryLocation)
+			w.WriteHeader(http.StatusTemporaryRedirect)
+		}
+	}))
+	defer standby.Close()
+	if err := clusterAt(t, standby.URL).API(t.Context(), "PUT", "secret/a", nil, nil); err != nil || requests.Load() != 3 {
+		t.Errorf("%v after %d requests, want 3", err, requests.Load())
 	}
 }
 

@@ -22,9 +22,12 @@ listener "tcp" {
   tls_key_file      = "/run/openbao/tls/tls.key"
   tls_min_version   = "tls12"
   http_read_timeout = "2h"
-  custom_response_headers {
+  custom_response_headers = {
     default = {
       Strict-Transport-Security = ["max-age=31536000"]
+    }
+    "307" = {
+      Location = ["https://standby.invalid:1/%try-again"]
     }
   }
   disable_unauthed_rekey_endpoints         = true

@@ -13,8 +13,8 @@ import (
 // healthTimeout leaves most of [dialTimeout] for the connection itself.
 const healthTimeout = 3 * time.Second
 
-// ToActive returns a dialer for a port of the active node, because a standby redirects some requests to that node's address on
-// the segment. Without an active node, it takes the first machine that accepts the connection.
+// ToActive returns a dialer for a port of the active node, because a standby does not forward some requests.
+// Without an active node, it takes the first machine that accepts the connection.
 func (n *Network) ToActive(machines func() []netip.Addr, agentPort, port uint16) Dialer {
 	return func(ctx context.Context) (conn net.Conn, err error) {
 		candidates := machines()
