@@ -1,6 +1,7 @@
 package expiry
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
@@ -32,6 +33,7 @@ func (e Entry) VaultToken(ask Ask, last []Entry, now time.Time) []Entry {
 		Data struct {
 			Created   int64     `json:"creation_time"`
 			TTL       uint32    `json:"creation_ttl"`
+			Left      uint32    `json:"ttl"`
 			Period    uint32    `json:"period"`
 			MaxTTL    uint32    `json:"explicit_max_ttl"`
 			Uses      int       `json:"num_uses"`
@@ -68,6 +70,11 @@ func (e Entry) VaultToken(ask Ask, last []Entry, now time.Time) []Entry {
 	}
 	if token.Period == 0 {
 		e.Note = "the token is not periodic, so its renewals end at a maximum TTL"
+	}
+	// A limit that was raised later shows only in what a renewal has granted.
+	if isShortened := token.TTL < token.Period && token.Left <= token.TTL; isShortened {
+		e.Note = fmt.Sprintf("its server shortens the period of %s to %s, so raise the limit with vault auth tune -max-lease-ttl=%[1]s token",
+			time.Duration(token.Period)*time.Second, time.Duration(token.TTL)*time.Second)
 	}
 	entries := []Entry{e.renewedUntil(token.Expires, time.Duration(token.TTL)*time.Second)}
 	if token.MaxTTL > 0 {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,6 +60,16 @@ func TestTokensOfARealServer(t *testing.T) {
 	want := map[string]State{"vault": Expired, "openbao": Unknown}[servertest.Product().ID]
 	if got := e.VaultToken(with("daily"), nil, now)[0]; got.StateAt(now) != want {
 		t.Errorf("a revoked token: want %s, got %+v", want, got)
+	}
+
+	server.Write(t, "auth/token/create", options{"id": "shortened", "period": "1000h"}, nil)
+	if got := e.VaultToken(with("shortened"), nil, now)[0]; !strings.Contains(got.Note, "the period of 1000h0m0s to 768h0m0s") {
+		t.Errorf("a period above max_lease_ttl: got %+v", got)
+	}
+	server.Write(t, "sys/auth/token/tune", options{"max_lease_ttl": "1000h"}, nil)
+	server.Write(t, "auth/token/renew", options{"token": "shortened"}, nil)
+	if got := e.VaultToken(with("shortened"), nil, now)[0]; got.Note != "" {
+		t.Errorf("after the remedy: got %+v", got)
 	}
 
 	server.Write(t, "auth/token/create", options{"id": "counted", "num_uses": 3}, nil)
