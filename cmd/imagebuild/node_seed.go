@@ -92,6 +92,9 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
+	if checked.Valid {
+		checked.Notices = append(checked.Notices, validate.Omissions(checked.Config, image)...)
+	}
 	printFindings(c, checked)
 	if !checked.Valid {
 		return fmt.Errorf("found %s, so no seed was written", page.Plural(len(checked.Mistakes), "mistake", "mistakes"))

@@ -37,7 +37,7 @@ network, so it is encrypted with age before it is written. To unpack it, run: ag
 
 If a node does not answer or a part is missing, the archive is still written, and problems.txt names the reason. The
 exit status is then 1.`,
-		Example: `  imagebuild node support --recipient age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
+		Example: `  imagebuild node support --recipient "$(age-keygen -y key.txt)"
   imagebuild node support --node 10.0.1.11 --recipient recipients.txt --output ticket.tar.gz.age`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {

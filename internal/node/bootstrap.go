@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/threshold"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
@@ -21,7 +23,7 @@ type Bootstrap struct {
 	Lock      string        `json:"lock,omitempty" hcl:"lock,optional" format:"bootstrap path"`
 	LockStore *SnapshotSink `json:"lock_store,omitempty" hcl:"lock_store,block" kinds:"lock store"`
 
-	Threshold   int              `json:"threshold" hcl:"threshold" min:"1" max:"20"` // the number of shares that unseal
+	Threshold   int              `json:"threshold" hcl:"threshold,optional" min:"1" max:"20"` // the number of shares that unseal
 	Shares      []BootstrapShare `json:"shares" hcl:"share,block" min:"1"`
 	Nodes       []string         `json:"nodes" hcl:"nodes" min:"1" format:"name pattern"` // in the nodes' certificates
 	Logins      []BootstrapLogin `json:"logins" hcl:"login,block"`
@@ -83,15 +85,10 @@ func (b *Bootstrap) check(at *hclfile.Block) {
 	if b.Host != "" && (b.Here || b.hasLock()) {
 		at.Fail(at.Key("host"), "keep one of them", "bootstrap: host excludes here, lock and lock_store")
 	}
-	switch shares := len(b.Shares); {
-	case shares > maxShares:
+	if len(b.Shares) > maxShares {
 		at.Fail(at.Start(), "five shares with threshold 3 are usual", "bootstrap: more than %d shares", maxShares)
-	case b.Threshold > shares:
-		at.Fail(at.Key("threshold"), "lower it, or add share blocks",
-			"threshold: %d is not a number from 1 to %d, the number of shares", b.Threshold, shares)
-	case b.Threshold == 1 && shares > 1:
-		at.Fail(at.Key("threshold"), "use 2 or more", "threshold 1 is allowed for a single share only")
 	}
+	b.completeThreshold(at)
 	b.checkShares(at.Blocks("share"))
 	b.checkLogins(at)
 	var places []string
@@ -102,6 +99,21 @@ func (b *Bootstrap) check(at *hclfile.Block) {
 				"two secrets have the same destination %s", sink.place())
 		}
 		places = append(places, sink.place())
+	}
+}
+
+// completeThreshold supplies the majority, unless the cluster would then not survive the loss of one key.
+func (b *Bootstrap) completeThreshold(at *hclfile.Block) {
+	holders := len(b.Shares)
+	if at.Has("threshold") {
+		if err := threshold.Check(b.Threshold, holders); err != nil {
+			at.Fail(at.Key("threshold"), hints.Of(err), "%s", hints.Line(err))
+		}
+		return
+	}
+	b.Threshold = threshold.Majority(holders)
+	if err := threshold.CheckLoss(b.Threshold, holders); err != nil {
+		at.Fail(at.Start(), fmt.Sprintf("write three share blocks; to accept that risk, set threshold = %d", b.Threshold), "bootstrap: %v", err)
 	}
 }
 

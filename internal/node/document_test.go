@@ -47,7 +47,7 @@ func valueAndDefault(value, usual string) string {
 }
 
 func TestCompleteExamplesOfTheManualAreValid(t *testing.T) {
-	text := string(must.Get(os.ReadFile("../../docs/reference/node-config.md")))
+	text := docstest.WithKeys(string(must.Get(os.ReadFile("../../docs/reference/node-config.md"))))
 	examples := strings.Split(text, "```hcl\ncluster {")[1:]
 	if len(examples) == 0 {
 		t.Fatal("there is no example")

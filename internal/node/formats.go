@@ -65,13 +65,13 @@ func referenceFormat(credentials []string, advice string) hclfile.Format {
 }
 
 // ageKey does not quote the text, which may be the private key.
-func ageKey(_, text string) (string, error) {
+func ageKey(key, text string) (string, error) {
 	if _, err := ParseRecipient(text); err != nil {
 		hint := `use the public key that age-keygen prints: "age1…"`
 		if strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") {
 			hint = "this is the private key: generate a new key pair, and use its public key"
 		}
-		return invalid(hint, "invalid age public key")
+		return invalid(hint, "%s: invalid age public key", key)
 	}
 	return text, nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
@@ -170,12 +169,6 @@ func (g groupDefaults) backupSinks() (sinks []hclfile.Draft) {
 }
 
 func (g groupDefaults) bootstrap(bootstrap hclfile.Draft) {
-	shares := bootstrap.Blocks("share")
-	majority := len(shares)/2 + 1
-	oneKeyMayBeLost := majority < len(shares)
-	if oneKeyMayBeLost {
-		bootstrap.Default("threshold", strconv.Itoa(majority))
-	}
 	if g.hostname != "" {
 		bootstrap.Default("nodes", g.hostname)
 	}
@@ -187,7 +180,7 @@ func (g groupDefaults) bootstrap(bootstrap hclfile.Draft) {
 	for _, store := range bootstrap.Blocks("lock_store") {
 		g.inherit(store)
 	}
-	for _, share := range shares {
+	for _, share := range bootstrap.Blocks("share") {
 		g.secretSink(share, share.Label())
 	}
 	for _, provisioner := range bootstrap.Blocks("provisioner") {

@@ -145,7 +145,7 @@ func TestMistakeInAGroupIsReportedOnceAtItsLine(t *testing.T) {
 		{[]string{"vault.example.net:8200", "vault.example.net"}, "api_addr", "missing port"},
 		{[]string{"vault-backups", "Backups"}, "sink", "invalid bucket name"},
 		{[]string{"file:/etc/tls.pem", "tls.pem"}, "cert", "cert"},
-		{[]string{groupCarol, "# " + groupCarol}, "bootstrap", "missing key threshold"},
+		{[]string{groupCarol, "# " + groupCarol}, "bootstrap", "2 of 2 key holders would be required"},
 		{[]string{"vault.example.net", "{{ GetPrivateIP }}"}, "bootstrap", "missing key nodes"},
 		{[]string{groupSink, `sink "file" {}`}, "bootstrap", "no store for the lock"},
 		{[]string{

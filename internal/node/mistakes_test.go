@@ -90,7 +90,7 @@ func TestMessageNamesTheFix(t *testing.T) {
 		{`["10.9.0.5"]`, `"10.9.0.5, 10.9.0.6"`, "write a list, with quotes around each value"},
 		{`"prod-eu1"`, `["prod-eu1"]`, "write one value, without these brackets"},
 		{`threshold = "2"`, `threshold = 2.5`, "write a whole number"},
-		{`threshold = "2"`, `threshold = 3`, "lower it, or add share blocks"},
+		{`threshold = "2"`, `threshold = 3`, "choose another threshold, or add holders"},
 		{`vault-1.example.net:8200`, `vault.example.net/`, "missing port\n  hint: add it, even if it is 443"},
 		{`"https://10.1.2.5:8200"`, `"10.1.2.5:8200"`, "the scheme is not https"},
 		{`"https://10.3.0.8:8200"`, `"https://10.3.0.8:8200/v1/pki"`, "a path, query or fragment is not allowed"},

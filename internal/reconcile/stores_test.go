@@ -26,7 +26,7 @@ func (s withStore) ForNewMachines(r *clusterdir.Run) (*inventory.Inventory, erro
 	return &inventory.Inventory{
 		Credentials: []string{"strongroom.snapshot.access=" + r.Dir.Path("keys/id.age"), "strongroom.snapshot.secret=" + r.Dir.Path("keys/key.age")},
 		Machines: []inventory.Machine{{NodeHCL: fmt.Appendf(nil, `snapshot {
-			recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+			recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
 			sink "s3" {
 				bucket     = "backup"
 				access_key = "credential:strongroom.snapshot.access"

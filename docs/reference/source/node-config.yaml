@@ -358,7 +358,9 @@ node bootstrap:
   host: The node with this host in its `cluster_addr` initialises the cluster. It must be one of the leaders in `join`.
   lock: A directory below `/var/lib/hostcheck/bootstrap` on a shared volume.
   lock_store: An object store for the lock, with the keys of a [backup store](#snapshot).
-  threshold: The number of shares required, at least 2 if there are several.
+  threshold: >-
+    The number of shares required, at least 2 if there are several. The default is the majority. With fewer than three shares you
+    must state it, because one lost key then loses all data.
   nodes: The DNS names in the nodes' certificates, each with at most one `*`.
   keep_on_node: Secrets that have a sink also wait on the node. It has no effect without `operator`, or with `pgp`.
   replaces: >-

@@ -1,13 +1,13 @@
 package keyshares
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/threshold"
 )
 
 // maxHolders is also the limit of the bootstrap block.
@@ -45,10 +45,10 @@ func (r Roster) KeyOf(name string) string {
 }
 
 // Majority returns the default threshold for the holders.
-func (r Roster) Majority() int { return len(r.Holders)/2 + 1 }
+func (r Roster) Majority() int { return threshold.Majority(len(r.Holders)) }
 
 // SurvivesLoss reports whether the threshold can still be reached without one holder.
-func (r Roster) SurvivesLoss() bool { return len(r.Holders) > r.Threshold }
+func (r Roster) SurvivesLoss() bool { return threshold.CheckLoss(r.Threshold, len(r.Holders)) == nil }
 
 // Equal reports whether two rosters are the same.
 func (r Roster) Equal(other Roster) bool {
@@ -73,14 +73,8 @@ func (r Roster) Validate() error {
 			}
 		}
 	}
-	switch count := len(r.Holders); {
-	case count < 1 || count > maxHolders:
+	if count := len(r.Holders); count < 1 || count > maxHolders {
 		return fmt.Errorf("there must be 1 to %d holders, and there are %d", maxHolders, count)
-	case r.Threshold < 1 || r.Threshold > count:
-		return hints.With(fmt.Errorf("the threshold %d is not a number from 1 to %d, the number of holders", r.Threshold, count),
-			"choose another threshold, or add holders")
-	case r.Threshold == 1 && count > 1:
-		return hints.With(errors.New("the threshold 1 is allowed for a single holder only"), "use 2 or more")
 	}
-	return nil
+	return threshold.Check(r.Threshold, len(r.Holders))
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/threshold"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
@@ -132,8 +132,7 @@ func (r Request) clusterUsage() string {
 }
 
 func majority(s clusterdir.Settings) []string {
-	named := keyshares.Roster{Holders: make([]keyshares.Holder, len(s.Answers[holderFlag]))}
-	return []string{strconv.Itoa(named.Majority())}
+	return []string{strconv.Itoa(threshold.Majority(len(s.Answers[holderFlag])))}
 }
 
 // requireHolders asks for the key holders of a production cluster, of whom the user alone would be too few.
@@ -148,22 +147,17 @@ func requireHolders(questions []clusterdir.Question) {
 
 // checkDefaultThreshold refuses a new production cluster that would not survive the loss of one key.
 func checkDefaultThreshold(s clusterdir.Settings) error {
-	if isLab(s) || s.Adopted != nil || s.Holders.SurvivesLoss() {
+	problem := threshold.CheckLoss(s.Holders.Threshold, len(s.Holders.Holders))
+	if isLab(s) || s.Adopted != nil || problem == nil {
 		return nil
 	}
-	problem := fmt.Errorf("%d of %[1]d key holders would be required, so one lost key could lose all data", len(s.Holders.Holders))
 	return clusterdir.AnswerError{Flag: holderFlag,
 		Err: hints.With(problem, fmt.Sprintf("name three holders; to accept that risk, pass --%s %d", thresholdFlag, s.Holders.Threshold))}
 }
 
 func fitsHolders(s clusterdir.Settings, value string) error {
-	threshold, _ := strconv.Atoi(value) // The question has checked it.
-	holders := max(len(s.Answers[holderFlag]), 1)
-	least := min(holders, 2)
-	if threshold < least || threshold > holders {
-		return fmt.Errorf("the threshold %d is not a number from %d to %d, the number of holders", threshold, least, holders)
-	}
-	return nil
+	required, _ := strconv.Atoi(value) // The question has checked it.
+	return threshold.Check(required, max(len(s.Answers[holderFlag]), 1))
 }
 
 func oneOf(values ...string) func(string) error {

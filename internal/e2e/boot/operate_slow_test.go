@@ -27,7 +27,7 @@ import (
 // TestBootOperations runs each operation once on one node, so that every sandbox and AppArmor profile is seen to allow it.
 func TestBootOperations(t *testing.T) {
 	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Seal: vmcluster.SealTransit, Operator: true, Blocks: []string{`snapshot {
-  recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   role       = "` + vmcluster.AgentRole + `"
   sink "file" {}
 }

@@ -23,7 +23,7 @@ func nodeConfigModule(t *testing.T, program terraform.Program) *terraform.Worksp
 }
 
 const (
-	alice     = `"age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"`
+	alice     = `"age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"`
 	bob       = `"age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg"`
 	carol     = `"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIONZk24sldKAyavDf7QXCy8EctEpourMB1TSgbjWf8hC"`
 	tlsSecret = `tls_secret = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:vault-tls-AbCdEf"` + "\n"

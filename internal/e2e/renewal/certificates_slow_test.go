@@ -26,7 +26,7 @@ const bootstrapBlock = `bootstrap {
   threshold = 1
   nodes     = ["vault.example.net"]
   share "alice" {
-    age = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
   }
   login "admins" {
     policy = "admin"
@@ -37,7 +37,7 @@ const bootstrapBlock = `bootstrap {
     names  = ["*.glass.example.net"]
   }
   provisioner {
-    age = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
   }
 }
 `

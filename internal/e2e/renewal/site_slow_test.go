@@ -49,7 +49,7 @@ raft { performance_multiplier = 3 }
 operator { clients = ["10.99.0.1"] }
 auth "cert" {}
 snapshot {
-  recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   sink "file" {}
 }
 ` + world.SealBlock

@@ -13,7 +13,7 @@ import (
 
 // BootstrapWithPGP returns a bootstrap block whose holder's key was made a month ago, and is valid for some time.
 func BootstrapWithPGP(t testing.TB, valid time.Duration) string {
-	const provisioner = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+	const provisioner = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
 	e, err := openpgp.NewEntity("holder", "", "holder@example.net", &packet.Config{
 		Algorithm: packet.PubKeyAlgoEdDSA, KeyLifetimeSecs: uint32(valid.Seconds()),
 		Time: func() time.Time { return time.Now().AddDate(0, -1, 0) },

@@ -113,12 +113,12 @@ logs {
 }
 
 recovery {
-  recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   deliver_to = ["node", "https://10.3.0.4/keys/"]
 }
 
 snapshot {
-  recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   every      = "24h"
   keep_for   = "2160h"
   keep_least = "3"
@@ -167,7 +167,7 @@ bootstrap {
     bucket = "start"
   }
   share "first" {
-    age = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
     sink "transit" {
       address = "https://10.3.0.9:8200"
       key     = "shares"
@@ -197,7 +197,7 @@ bootstrap {
     names  = ["*.glass.example.net"]
   }
   provisioner {
-    age  = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age  = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
     ttl  = "48h"
     wrap = "168h"
     sink "aws_secrets_manager" {

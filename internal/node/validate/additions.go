@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
@@ -22,8 +23,9 @@ var (
 		"snapshot.keep_audit_for": feature.SafeDefaults,
 	}
 	addedDefaults = map[string]feature.Level{
-		"retire.aws.group": feature.SafeDefaults,
-		"retire.aws.hook":  feature.SafeDefaults,
+		"bootstrap.threshold": feature.SafeForTeams,
+		"retire.aws.group":    feature.SafeDefaults,
+		"retire.aws.hook":     feature.SafeDefaults,
 	}
 )
 
@@ -33,33 +35,43 @@ func (i Image) checkAdditions(content []byte, schema hclfile.Schema) []Finding {
 	if err != nil {
 		return findings(err)
 	}
-	found := i.unknownIn("", body, schema)
+	s := additionSearch{level: i.Level, defaults: maps.Clone(addedDefaults)}
+	if slices.ContainsFunc(body.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "group" }) {
+		delete(s.defaults, "bootstrap.threshold") // A group has always had this default.
+	}
+	found := s.unknownIn("", body, schema)
 	slices.SortStableFunc(found, func(a, b Finding) int { return a.Line - b.Line })
 	return found
 }
 
+// additionSearch finds what the nodes of a level do not know.
+type additionSearch struct {
+	level    feature.Level
+	defaults map[string]feature.Level // those of addedDefaults that apply to the file
+}
+
 // unknownIn searches the body of a block. The prefix is the block's name and a dot.
-func (i Image) unknownIn(prefix string, body *hclsyntax.Body, schema hclfile.Schema) (found []Finding) {
+func (s additionSearch) unknownIn(prefix string, body *hclsyntax.Body, schema hclfile.Schema) (found []Finding) {
 	for _, key := range schema.Keys {
 		name := prefix + key.Name
 		switch written := body.Attributes[key.Name]; {
-		case written != nil && !i.Level.Has(addedNames[name]):
+		case written != nil && !s.level.Has(addedNames[name]):
 			found = append(found, unknown(written.NameRange, "the key "+name, "remove it"))
-		case written == nil && !i.Level.Has(addedDefaults[name]):
+		case written == nil && !s.level.Has(s.defaults[name]):
 			found = append(found, unknown(body.SrcRange, "the default of "+name, "set the key"))
 		}
 	}
 	for _, inner := range schema.Blocks {
 		for _, written := range body.Blocks {
 			if written.Type == inner.Name {
-				found = append(found, i.unknownInBlock(prefix+inner.Name, written, inner)...)
+				found = append(found, s.unknownInBlock(prefix+inner.Name, written, inner)...)
 			}
 		}
 	}
 	return found
 }
 
-func (i Image) unknownInBlock(name string, block *hclsyntax.Block, schema hclfile.Schema) []Finding {
+func (s additionSearch) unknownInBlock(name string, block *hclsyntax.Block, schema hclfile.Schema) []Finding {
 	level := addedNames[name]
 	for _, kind := range schema.Kinds.List {
 		if slices.Contains(block.Labels, kind.Name) {
@@ -68,10 +80,10 @@ func (i Image) unknownInBlock(name string, block *hclsyntax.Block, schema hclfil
 			schema.Blocks = slices.Concat(schema.Blocks, kind.Blocks)
 		}
 	}
-	if !i.Level.Has(max(level, addedNames[name])) {
+	if !s.level.Has(max(level, addedNames[name])) {
 		return []Finding{unknown(block.TypeRange, "the "+block.Type+" block", "remove it")}
 	}
-	return i.unknownIn(name+".", block.Body, schema)
+	return s.unknownIn(name+".", block.Body, schema)
 }
 
 func unknown(at hcl.Range, what, remedy string) Finding {

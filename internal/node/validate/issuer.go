@@ -9,9 +9,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/names"
 )
 
-// checkNodesAreNotPeople refuses a login for people that would accept a certificate which the cluster issues to a node.
+// checkNodesAreNotPeople refuses a login for people that would accept the certificate of a node, whoever has issued it.
 func (n Node) checkNodesAreNotPeople() error {
-	if !n.Config.IssuesCertificates || n.Config.Bootstrap == nil {
+	if n.Config.Bootstrap == nil {
 		return nil
 	}
 	own, _ := n.Config.FixedNames()

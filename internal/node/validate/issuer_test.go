@@ -36,3 +36,10 @@ tls {
 		}
 	}
 }
+
+func TestNodeWithACertificateFromElsewhereCannotLogInAsAnAdmin(t *testing.T) {
+	content := strings.Replace(founderWith(3, ""), "*.admins.example.org", "*.example.net", 1)
+	if got := mistakes(t, content, defaultImage(t)); !strings.Contains(got, "could log in as a person") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/threshold"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
@@ -112,13 +113,21 @@ func staticKeyNotice(config *node.Config) []Finding {
 	}}
 }
 
-// Omissions names the optional blocks without which a node is not fit for production.
+// Omissions names what a file lacks to be fit for production, and what init would have written or warned of.
 func Omissions(config *node.Config, image Image) (notices []Finding) {
 	if config.Snapshot == nil {
 		notices = append(notices, Finding{
 			Message: "the node takes no backups: node.hcl has no snapshot block",
 			Hint:    "add one to the file of every node: see imagebuild help node-config",
 		})
+	}
+	if b := config.Bootstrap; b != nil {
+		if err := threshold.CheckLoss(b.Threshold, len(b.Shares)); err != nil {
+			notices = append(notices, Finding{
+				Message: "bootstrap: " + err.Error(),
+				Hint:    "write three share blocks or more, and remove threshold; if the cluster exists, add a holder with imagebuild rekey start",
+			})
+		}
 	}
 	if config.Operator == nil && image.hasNoShell() {
 		notices = append(notices, Finding{

@@ -23,7 +23,8 @@ const (
 	EveryBoot Phase = iota // in hostcheck configure
 	FirstBoot              // in hostcheck recovery, which runs only until the data partitions exist
 	Bootstrap              // in hostcheck bootstrap, unless the cluster exists
-	// Attempt is for what a node finds out by trying to connect. Only a workstation applies these rules.
+	// Attempt is for what shows only when a node tries to connect, or a person to decrypt. Only a workstation applies these
+	// rules, so they never keep a member from booting.
 	Attempt
 )
 
@@ -68,6 +69,7 @@ var rules = []struct {
 	{Attempt, Node.checkReferencesAreAllowed, nil},
 	{Attempt, Node.checkMetadataIsAllowed, []parameter{metadataEgress}},
 	{Attempt, Node.checkProxiesOnly, nil},
+	{Attempt, Node.checkSampleKeys, nil},
 }
 
 // Refuses returns every reason why the node refuses its node.hcl at a moment, or nil.

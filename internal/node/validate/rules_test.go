@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	ageKey    = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+	ageKey    = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
 	addresses = `cluster { name = "test" }
 api_addr     = "https://node.example:8200"
 cluster_addr = "https://10.1.2.3:8201"

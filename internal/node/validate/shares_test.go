@@ -28,7 +28,7 @@ bootstrap {
   threshold = 1
   nodes     = ["*.nodes.example.net"]
   share "alice" {
-    age = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
     %s
   }
   login "admins" {
@@ -40,7 +40,7 @@ bootstrap {
     names  = ["*.glass.example.org"]
   }
   provisioner {
-    age = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+    age = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
     sink "aws_secrets_manager" {
       name   = "provisioner"
       region = "eu-central-1"

@@ -114,7 +114,7 @@ func TestAnswersOfEveryShapeGiveAValidFile(t *testing.T) {
 		`addrs = "10.0.0.1,10.0.0.2"`:            {`server.listener.x_forwarded_for_authorized_addrs=["10.0.0.1", "10.0.0.2"]`},
 		`sink "s3" { bucket = "backups"`: {
 			"snapshot.sink.s3.bucket=backups", "snapshot.sink.s3.region=eu-west-1",
-			"snapshot.recipients=age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr",
+			"snapshot.recipients=age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75",
 		},
 		`vlan "eno1.7" {`: {
 			"network.ethernet.eno1.dhcp4=true", `network.vlan."eno1.7".id=7`, `network.vlan."eno1.7".link=eno1`,
