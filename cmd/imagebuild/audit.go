@@ -19,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 	"github.com/strongroom/strongroom/internal/operate/auditsearch"
 )
 
@@ -32,8 +31,6 @@ type auditFlags struct {
 	query        auditsearch.Query
 	routine      bool
 	format       *string
-
-	unasked []auditfetch.Unasked
 }
 
 func newAuditCommand() *cobra.Command {
@@ -50,10 +47,10 @@ has written it, and a request and its response are two entries. An entry must ma
 repeated flag. Without --since, the search begins with the oldest entry.
 
 A TIME is a date, a date with a time, "today", "yesterday", or a duration before now. It is in UTC unless it names an
-offset. --until includes the whole day that it names.
+offset, as in 'yesterday +01:00'. --until includes the whole day that it names.
 
-The exit status is 1 if the result may lack entries, because a piece of the log is damaged or missing, or a store
-cannot be read. The other entries are still printed. A node that does not answer causes only a warning.`,
+The exit status is 1 if entries of the period may be missing: a piece of the log is damaged or missing, a store cannot
+be read, a node does not answer, or a machine was lost. The command says what it lacks, and prints the other entries.`,
 		Example: `  imagebuild audit prod --path secret/payments/db --operation read --since yesterday --until yesterday
   imagebuild audit prod --person alice --since 7d
   imagebuild audit prod --since '2026-03-01 14:30 +01:00' --format json
@@ -65,7 +62,7 @@ cannot be read. The other entries are still printed. A node that does not answer
 	flags.StringVar(&f.since, "since", "", "begin at `TIME`, such as yesterday, 2026-03-01T14:30:00Z or 15m")
 	flags.StringVar(&f.until, "until", "", "end before `TIME`, or with the day that it names")
 	flags.StringArrayVar(&f.query.Paths, "path", nil, "select this `PATH` and what is below it; * matches any text; repeatable")
-	flags.StringArrayVar(&f.query.People, "person", nil, "select the person, role or entity id with this `NAME`; repeatable")
+	flags.StringArrayVar(&f.query.People, "person", nil, "select the person, role or entity id with this `NAME`, and their tokens; repeatable")
 	flags.StringSliceVar(&f.query.Operations, "operation", nil, "select this `OPERATION`, such as read, list, write or delete; repeatable")
 	flags.BoolVar(&f.routine, "routine", false, "also show the nodes' own requests in a table without --path or --person")
 	commandline.Complete(c, "operation", auditsearch.Operations...)
@@ -143,7 +140,6 @@ func (f *auditFlags) run(c *cobra.Command, args []string) error {
 	if err == nil && summary.Pieces == 0 && summary.Problems == 0 {
 		auditWarning(c, "no store or node has a log of this period")
 	}
-	f.warnOfUnasked(c, summary.Heads)
 	if summary.Problems > 0 {
 		return fmt.Errorf("the result may be incomplete, because of %s above", page.Plural(summary.Problems, "problem", "problems"))
 	}
@@ -194,6 +190,9 @@ func (f *auditFlags) writeTable(c *cobra.Command, search auditsearch.Search, out
 	}
 	printErrLine(c, fmt.Sprintf("Found %s in %s of the log%s.",
 		page.Plural(table.Rows, "request", "requests"), page.Plural(summary.Pieces, "piece", "pieces"), describePeriod(f.query)))
+	if search.IsFolder && f.query.Until.IsZero() && !summary.End.IsZero() {
+		printErrLine(c, "The folder's log ends at "+summary.End.Format(time.RFC3339)+".")
+	}
 	if leftOut > 0 {
 		printErrLine(c, fmt.Sprintf("The nodes' own requests (%d) are left out. To see them, pass --routine.", leftOut))
 	}

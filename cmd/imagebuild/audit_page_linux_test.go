@@ -58,8 +58,32 @@ func realAuditLog(t *testing.T) []byte {
 		_ = bob.Try(http.MethodGet, "secret/data/"+name, nil, nil) // The log has the results.
 	}
 	s.Write(t, "auth/token/create", map[string]any{"policies": []string{"default"}, "meta": map[string]string{"note": "\u202e\u009b"}}, nil)
+	readWithOtherTokens(t, s.Client)
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	return regexp.MustCompile(`"time":"[0-9-]+T`).ReplaceAll(must.Get(os.ReadFile(file)), []byte(`"time":"`+yesterday+"T"))
+}
+
+// readWithOtherTokens has carol read with a child token, its orphan, and the batch token of that orphan.
+func readWithOtherTokens(t *testing.T, root *servertest.Client) {
+	root.Write(t, "sys/policies/acl/tokens", map[string]any{"policy": `path "auth/token/create*" { capabilities = ["update"] }`}, nil)
+	root.Write(t, "auth/userpass/users/carol", map[string]any{"password": "example", "token_policies": "payments,tokens"}, nil)
+	carol := *root
+	carol.Token = ""
+	for _, step := range []struct{ path, key, value string }{
+		{"auth/userpass/login/carol", "password", "example"},
+		{"auth/token/create", "display_name", "terraform"},
+		{"auth/token/create-orphan", "ttl", "1h"},
+		{"auth/token/create", "type", "batch"},
+	} {
+		var next struct {
+			Auth struct {
+				Token string `json:"client_token"`
+			}
+		}
+		carol.Write(t, step.path, map[string]string{step.key: step.value}, &next)
+		carol.Token = next.Auth.Token
+		_ = carol.Try(http.MethodGet, "secret/data/payments/carols", nil, nil)
+	}
 }
 
 // storeAuditLog seals each line as a piece, and returns the folder of the pieces.
@@ -79,6 +103,8 @@ func TestAuditSearchOfTheManual(t *testing.T) {
 	program := tooltest.Program(t, "imagebuild")
 	log := realAuditLog(t)
 	home := amongDirectories(t)
+	// Only the log of a destroyed cluster is complete without its nodes.
+	must.NoError(t, clusterdir.Directory("lab").UpdateRecord(func(r *clusterdir.Record) { r.Teardown.Finished = true }))
 	access := must.Get(credentials.Open("lab", holder.NewIdentity("", nil)))
 	key := must.Get(access.ReadSecret(clusterdir.BackupKey))
 	recipient := must.Get(age.ParseIdentities(bytes.NewReader(key)))[0].(*age.X25519Identity).Recipient()
@@ -102,6 +128,9 @@ func TestAuditSearchOfTheManual(t *testing.T) {
 	expect(sh.Run(page.Step("--person root")), `root root update ok auth/token/create\n`)
 	expect(sh.Run(page.Step("zstd -d")), `bob userpass update failed auth/userpass/login/bob\n.* bob userpass update ok auth/userpass/login/bob\n`+
 		`.* read ok .*\n.* read (not found|failed) secret/data/payments/a&b\n.* read denied secret/data/other\nFound 5 (?s:.*)\nsecret/data/other\n`)
+
+	_, carols, _ := cli("audit", "lab", "--person", "carol", "--operation", "read")
+	expect(carols, `carol userpass read .*\n.* carol token-terraform read .*\n.* carol token read .*\n.* carol token read `)
 
 	search := []string{"audit", "copies", "--identity", "backup.key", "--format", "json"}
 	if code, out, stderr := cli(search...); code != exitOK || out != string(log) || stderr != "" {

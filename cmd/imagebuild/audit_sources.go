@@ -10,7 +10,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
@@ -29,10 +28,9 @@ func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Sea
 		return search, err
 	}
 	sources, err := f.sources(c, args)
-	for _, warning := range sources.Warnings {
-		auditWarning(c, warning)
-	}
-	f.unasked = sources.Unasked
+	search.Absences = sources.Absences
+	search.IsFolder = len(args) > 0
+	search.NodeName = commandline.NamesOf(c).Name
 	search.Sources = sources.All
 	search.Heads = sources.Heads
 	search.Family = sources.Family
@@ -44,12 +42,16 @@ func (f *auditFlags) newSearch(c *cobra.Command, args []string) (auditsearch.Sea
 func (f *auditFlags) sources(c *cobra.Command, args []string) (sources auditfetch.Sources, err error) {
 	switch {
 	case len(args) > 0:
+		if dir := clusterOf(c).dir; dir != "" {
+			sources.Unreadable = dir.CheckBackupsAt(args[0])
+		}
 		sources.All, err = auditfetch.InFolder(c.Context(), args[0])
 		if err == nil && len(sources.All) == 0 {
-			err = hints.With(fmt.Errorf("%s contains no audit log", args[0]), "name the folder that imagebuild snapshot fetch has filled")
+			err = cmp.Or(sources.Unreadable,
+				hints.With(fmt.Errorf("%s contains no audit log", args[0]), "name the folder that imagebuild snapshot fetch has filled"))
 		}
 		if len(sources.All) > 1 {
-			sources.Warn("%s contains the logs of %d clusters, which are searched together.", args[0], len(sources.All))
+			auditWarning(c, fmt.Sprintf("%s contains the logs of %d clusters, which are searched together.", args[0], len(sources.All)))
 		}
 		return sources, err
 	case clusterOf(c).dir != "":
@@ -57,7 +59,7 @@ func (f *auditFlags) sources(c *cobra.Command, args []string) (sources auditfetc
 		if err != nil {
 			return sources, hints.With(err, "to search only the copies on this computer, also name the folder "+clusterOf(c).dir.Path(backups.CopiesDir))
 		}
-		return backups.AuditSources(c.Context(), r, f.query.Since, f.query.Until)
+		return backups.AuditSources(c.Context(), r)
 	}
 	statuses, err := f.statuses(c)
 	if err != nil {
@@ -68,25 +70,4 @@ func (f *auditFlags) sources(c *cobra.Command, args []string) (sources auditfetc
 		err = hints.With(errors.New("no node hands out an audit log"), "name the folder that imagebuild snapshot fetch has filled")
 	}
 	return sources, err
-}
-
-// warnOfUnasked says where the log of each unreachable node ends, unless that is after the period.
-func (f *auditFlags) warnOfUnasked(c *cobra.Command, heads []audittrail.Piece) {
-	names := commandline.NamesOf(c)
-	for _, unasked := range f.unasked {
-		name := names.Name(unasked.Node)
-		var last time.Time
-		for _, head := range heads {
-			if names.Name(head.Node) == name && head.Last.After(last) {
-				last = head.Last
-			}
-		}
-		absent := "the entries that only it has"
-		if !last.IsZero() {
-			absent = "its entries after " + last.Format(time.RFC3339)
-		}
-		if f.query.Until.IsZero() || !last.After(f.query.Until) {
-			auditWarning(c, fmt.Sprintf("%s cannot be asked, so %s are absent: %s", name, absent, unasked.Reason))
-		}
-	}
 }

@@ -46,6 +46,8 @@ type Record struct {
 	Teardown Teardown `json:"teardown,omitzero"`
 	// Audit outlives the cluster, as its audit log does. The cluster gives back only the streams of its present machines.
 	Audit AuditStreams `json:"audit,omitempty"`
+	// AuditLosses are those that up has reported, so that status no longer has a task for them.
+	AuditLosses AuditLosses `json:"audit_losses,omitzero"`
 	// Removed are the ids of forgotten clusters whose machines are known to be gone, so that a restore of them is a real one.
 	Removed []string `json:"removed,omitempty"`
 	// SharedFolder is the name of the file by which [Directory.CheckBackups] recognises the team's folder of backups.

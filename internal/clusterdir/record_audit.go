@@ -15,7 +15,9 @@ type AuditStream struct {
 	// Standby takes the place of Head for a node that has written no entry yet. It can become active and fail between two runs.
 	Standby AuditStandby `json:"standby,omitzero"`
 	Host    string       `json:"host"`
-	End     AuditEnd     `json:"end,omitzero"`
+	// Seen is a time at which the node had no entry after Head, by its own clock.
+	Seen time.Time `json:"seen,omitzero"`
+	End  AuditEnd  `json:"end,omitzero"`
 	// Former means that its cluster was deleted with its backups. People may delete its pieces too, so only a search misses them.
 	Former bool `json:"former,omitempty"`
 }
@@ -38,10 +40,10 @@ type AuditEnd struct {
 // The ways in which a stream ends.
 const (
 	AuditSaved = "saved" // The head is its last piece.
-	AuditLost  = "lost"  // Its machine was destroyed without handing out what followed the head.
+	AuditLost  = "lost"  // Its machine has gone without handing out what followed the head.
 )
 
-// HasEnded reports whether a command has destroyed the stream's machine.
+// HasEnded reports whether the stream's machine is known to be gone.
 func (s AuditStream) HasEnded() bool { return s.End.How != "" }
 
 // Node returns the name of the stream's node.
@@ -78,25 +80,15 @@ func (all AuditStreams) merge(others AuditStreams) AuditStreams {
 	return all.With(others...).With(ended...)
 }
 
-// WithStandbysEnded returns the list after the machine at a host has gone. Its streams, if any, say what became of its entries.
-func (all AuditStreams) WithStandbysEnded(host string, end AuditEnd) AuditStreams {
+// WithEnd returns the list after some open streams have ended.
+func (all AuditStreams) WithEnd(end AuditEnd, selects func(AuditStream) bool) AuditStreams {
 	all = slices.Clone(all)
 	for i, s := range all {
-		if s.Host == host && s.Head.IsZero() && !s.HasEnded() {
-			all[i].End = AuditEnd{How: AuditSaved, By: end.By, Time: end.Time}
+		if !s.HasEnded() && selects(s) {
+			all[i].End = end
 		}
 	}
 	return all
-}
-
-// LastAt returns the stream of the last machine at a host. It is zero if there is none.
-func (all AuditStreams) LastAt(host string) AuditStream {
-	for _, s := range slices.Backward(all) {
-		if s.Host == host {
-			return s
-		}
-	}
-	return AuditStream{}
 }
 
 // AsFormer returns the streams of a cluster that the directory forgets.
@@ -106,4 +98,26 @@ func (all AuditStreams) AsFormer() AuditStreams {
 		all[i].Former = true
 	}
 	return all
+}
+
+// AuditLosses are the losses within streams. A loss at the end of a stream is its [AuditEnd].
+type AuditLosses struct {
+	Gaps      []audittrail.Gap `json:"gaps,omitempty"`
+	Overflows []AuditOverflow  `json:"overflows,omitempty"`
+}
+
+// AuditOverflow is a time at which a node has deleted entries, because its audit partition was full.
+type AuditOverflow struct {
+	Node string    `json:"node"`
+	Time time.Time `json:"time"`
+}
+
+// Equal reports whether both are the same event.
+func (o AuditOverflow) Equal(other AuditOverflow) bool {
+	return o.Node == other.Node && o.Time.Equal(other.Time)
+}
+
+// With returns the losses together with further ones.
+func (l AuditLosses) With(further AuditLosses) AuditLosses {
+	return AuditLosses{Gaps: slices.Concat(l.Gaps, further.Gaps), Overflows: slices.Concat(l.Overflows, further.Overflows)}
 }

@@ -64,10 +64,19 @@ func (p *planner) losing(all []Action) []platform.Machine {
 	return machines
 }
 
-// recordAuditHeads follows only a run that has changed the cluster, so that no other run leaves something to commit.
+// recordAuditHeads writes only after a change of the cluster, a new machine or a loss, so that no other run leaves something
+// to commit.
 func (u *up) recordAuditHeads(ctx context.Context, v clusterdir.View) error {
-	if !u.hasApplied || !u.mayWrite() {
+	if !u.mayWrite() {
 		return nil
+	}
+	// The losses come first, because the view lacks a stream that begins with the sealing.
+	if err := backups.AcceptAuditLosses(ctx, u.Run, v); err != nil {
+		return err
+	}
+	record, err := u.Dir.Record()
+	if err != nil || !u.hasApplied && !backups.HasUnrecordedAuditLog(record, v) {
+		return err
 	}
 	return backups.RecordAuditHeads(ctx, u.Run, v)
 }
@@ -102,7 +111,7 @@ func (p *machinePlanner) planServerStart() {
 	}
 	stopped := p.view.Select(func(n clusterdir.Node) bool {
 		stays := p.view.Describes(n) && !p.view.IsLeftOut(n) && !slices.Contains(p.Options.Replace, n.Name)
-		return stays && n.Is(operator.ServerDown) && !n.IsLocked()
+		return stays && n.Is(operator.ServerDown) && !n.IsLocked() && !n.IsSealedOnPurpose()
 	})
 	if len(stopped) == 0 {
 		return
@@ -135,7 +144,7 @@ func (d *destroyer) keepAuditOfBucket(ctx context.Context) error {
 	if _, inCloud := d.Provider.(stores.CloudProvider); !inCloud || len(d.teardown.Purge) == 0 {
 		return nil
 	}
-	copier := &auditfetch.Copier{Folder: d.Dir.Path(backups.CopiesDir)}
+	copier := &auditfetch.Copier{Folder: d.Dir.Path(backups.CopiesDir), CheckFolder: d.Dir.CheckBackups}
 	err := backups.CopyAuditFromStores(ctx, d.Run, copier)
 	if copier.Pieces > 0 {
 		d.Say("Copied the audit log from the bucket to " + copier.Folder + ".")

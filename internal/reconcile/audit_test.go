@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -135,5 +136,28 @@ func TestPlanWarnsOfAnUnreachableNodeOfAClusterThatServesAgain(t *testing.T) {
 		if len(warnings) != want {
 			t.Errorf("beside a server that is %s: %q", state, warnings)
 		}
+	}
+}
+
+func TestUpRecordsANewMachineOnceAndEndsOnlyItsPredecessor(t *testing.T) {
+	site := operatortest.NewSite(t)
+	n := audittest.Start(t, site, "prod-1")
+	client := site.Client(n.Node, operator.Admin)
+	u := newUp(t, "alice")
+	u.Provider = inCloud{}
+	finishRun := func() clusterdir.AuditStreams {
+		v := clusterdir.View{Nodes: []clusterdir.Node{{Node: client, Name: "prod-1", Status: n.Status()}}}
+		must.NoError(t, u.recordAuditHeads(t.Context(), v))
+		return must.Get(u.Dir.Record()).Audit
+	}
+	earlier := clusterdir.AuditStream{Head: audittest.Start(t, site, "prod-1").Write(time.Now().Add(-time.Hour)), Host: "earlier"}
+	must.NoError(t, u.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = clusterdir.AuditStreams{earlier} }))
+
+	first := finishRun()
+	if len(first) != 2 || first[0].End.How != clusterdir.AuditLost || first[1].HasEnded() {
+		t.Fatalf("the record has %+v", first)
+	}
+	if second := finishRun(); !slices.Equal(first, second) {
+		t.Errorf("a second run has changed the record to %+v", second)
 	}
 }

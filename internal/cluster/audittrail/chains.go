@@ -75,6 +75,16 @@ type Gap struct {
 	LastTime time.Time `json:"last"`           // the last missing entry
 }
 
+// GapOf returns the gap that the loss of one piece leaves.
+func GapOf(p Piece) Gap {
+	return Gap{Node: p.Node, Stream: p.Stream, From: p.Number, To: p.Number, After: p.After, LastTime: p.Last}
+}
+
+// Contains reports whether a piece belongs into the gap.
+func (g Gap) Contains(p Piece) bool {
+	return p.Stream == g.Stream && g.From <= p.Number && p.Number <= g.To
+}
+
 // String describes the gap in a sentence without a full stop.
 func (g Gap) String() string {
 	pieces := fmt.Sprintf("pieces %d to %d of %s (stream %s) are missing", g.From, g.To, g.Node, g.Stream)

@@ -85,6 +85,9 @@ func notAName(name string) error {
 // IsZero reports whether p stands for no piece.
 func (p Piece) IsZero() bool { return p.Number == 0 }
 
+// IsOfSameStream reports whether one key has signed both pieces.
+func (p Piece) IsOfSameStream(other Piece) bool { return p.Stream == other.Stream }
+
 // MarshalText returns the name, which is empty for no piece.
 func (p Piece) MarshalText() ([]byte, error) {
 	if p.IsZero() {

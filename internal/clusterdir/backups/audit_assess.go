@@ -1,12 +1,15 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -26,12 +29,18 @@ type AuditState struct {
 	// OnlyOnNodesSince is the time of the oldest entry that exists only on its node.
 	OnlyOnNodesSince time.Time `json:"only_on_nodes_since,omitzero"`
 	// Checked means that this person could look for missing pieces.
-	Checked bool               `json:"checked"`
-	Missing []audittrail.Gap   `json:"missing,omitempty"`
-	Damaged []audittrail.Piece `json:"damaged,omitempty"`
+	Checked bool `json:"checked"`
+	// Unlisted means that a store has failed, so that they could not.
+	Unlisted bool               `json:"unlisted,omitempty"`
+	Missing  []audittrail.Gap   `json:"missing,omitempty"`
+	Damaged  []audittrail.Piece `json:"damaged,omitempty"`
 	// LostOn names the nodes that have deleted entries without a copy.
-	LostOn []string          `json:"lost_on,omitempty"`
-	Tasks  []clusterdir.Task `json:"-"`
+	LostOn []string `json:"lost_on,omitempty"`
+	// Lost are the machines that have gone without handing out their last entries.
+	Lost []auditfetch.Absence `json:"lost,omitempty"`
+	// Unasked names the nodes that cannot hand out their latest entries now.
+	Unasked []string          `json:"unasked,omitempty"`
+	Tasks   []clusterdir.Task `json:"-"`
 }
 
 type auditAssessor struct {
@@ -42,20 +51,40 @@ type auditAssessor struct {
 	streams clusterdir.AuditStreams
 	since   time.Time
 	family  *lineage.Family
+
+	absences   []absence
+	attributed []audittrail.Piece             // the heads that the record and the nodes name
+	outboxes   map[string][]audittrail.Listed // by node
+	accepted   clusterdir.AuditLosses
+	news       newLosses
 }
 
 // AssessAudit changes nothing, and needs no private key.
 func AssessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (AuditState, error) {
+	a, err := assessAudit(ctx, r, v)
+	return a.AuditState, err
+}
+
+// assessAudit returns what it has found also with an error.
+func assessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (*auditAssessor, error) {
+	a := &auditAssessor{run: r, view: v, keepers: v.Select(keepsAudit), outboxes: map[string][]audittrail.Listed{}}
 	record, err := r.Dir.Record()
 	if err != nil {
-		return AuditState{}, err
+		return a, err
 	}
-	a := &auditAssessor{run: r, view: v, family: record.FamilyIn(v)}
-	a.streams = slices.DeleteFunc(record.Audit, func(s clusterdir.AuditStream) bool { return s.Former })
-	a.keepers = v.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Audit != nil && !n.IsLocked() })
+	a.family = record.FamilyIn(v)
+	a.accepted = record.AuditLosses
+	a.streams = slices.DeleteFunc(slices.Clone(record.Audit), func(s clusterdir.AuditStream) bool { return s.Former })
 	a.Kept = len(a.keepers) > 0 || len(a.streams) > 0
 	if !a.Kept {
-		return a.AuditState, nil
+		return a, nil
+	}
+	a.absences = absencesIn(r.Dir, record, v)
+	for _, s := range record.Audit {
+		a.attributed = append(a.attributed, s.Head)
+	}
+	for _, n := range a.keepers {
+		a.attributed = append(a.attributed, n.Status.Audit.Heads...)
 	}
 	period := auditfetch.Recent
 	if keep := auditRetention(ctx, r); keep > 0 {
@@ -64,8 +93,10 @@ func AssessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Aud
 	a.since = time.Now().Add(-period)
 	a.Place = r.Dir.Path(CopiesDir)
 	a.checkNodes()
-	err = a.checkPieces(ctx)
-	return a.AuditState, err
+	var chains audittrail.Chains
+	err = a.checkPieces(ctx, &chains)
+	a.checkAbsences(chains.Heads())
+	return a, err
 }
 
 func (a *auditAssessor) ask(text string, commands ...string) {
@@ -83,11 +114,7 @@ func (a *auditAssessor) checkNodes() {
 		if isOldest(audit.OnlyHereSince, a.OnlyOnNodesSince) {
 			a.OnlyOnNodesSince = audit.OnlyHereSince
 		}
-		if audit.LostAt.After(a.since) {
-			a.LostOn = append(a.LostOn, n.Name)
-			a.ask(fmt.Sprintf("%s has LOST audit entries on %s, because its audit partition was full. Copy the entries more often, or "+
-				"give the nodes larger disks.", n.Name, audit.LostAt.UTC().Format(time.DateOnly)), "imagebuild help audit-copies")
-		}
+		a.checkOverflow(n)
 		switch {
 		case audit.Error != "":
 			a.ask(fmt.Sprintf("%s cannot seal its audit entries: %s.", n.Name, audit.Error), logs("hostcheck-audit"))
@@ -110,47 +137,64 @@ func (a *auditAssessor) checkNodes() {
 func isOldest(t, known time.Time) bool { return !t.IsZero() && (known.IsZero() || t.Before(known)) }
 
 // checkPieces looks for pieces that neither the object stores nor this computer have.
-func (a *auditAssessor) checkPieces(ctx context.Context) error {
-	var chains audittrail.Chains
+func (a *auditAssessor) checkPieces(ctx context.Context, chains *audittrail.Chains) error {
+	if a.run.Dir.CheckBackups() != nil { // The assessment of the backups asks to mount the share.
+		a.Unlisted = true
+		return nil
+	}
 	local, err := auditfetch.ListSince(ctx, localAudit(a.run), a.since)
 	if err != nil {
+		a.Unlisted = true
 		return err
 	}
 	local = a.withoutCopies(local)
-	for _, l := range local {
+	a.checkFiles(ctx, local)
+	stored, hasStore, unreached := a.listStores(ctx)
+	for _, l := range slices.Concat(local, stored) {
 		chains.Add(l.Piece)
 	}
-	a.checkFiles(ctx, local)
-	var stored auditfetch.Sources
-	unreached := addAuditStores(ctx, a.run, a.view, &stored)
-	for _, store := range stored.All {
-		unreached = errors.Join(unreached, a.addPieces(ctx, store, &chains))
+	// Other people are not meant to reach the stores.
+	if _, role := a.run.Access.Person(); unreached != nil && role.Includes(operator.Fetcher) {
+		a.Unlisted = true
+		a.ask(fmt.Sprintf("The audit log cannot be checked or searched: %s.", hints.Line(unreached)), "imagebuild help audit-copies")
 	}
-	hasStore := len(stored.All) > 0
-	if hasStore && len(a.keepers) == 0 {
-		a.Place = stored.All[0].Name()
-	}
-	// The assessment of the backups reports a store that fails. A fresh clone cannot know what other computers have.
+	// A fresh clone cannot know what other computers have.
 	nodesUpload := slices.ContainsFunc(a.keepers, func(n clusterdir.Node) bool { return len(n.Status.Audit.Stores) > 0 })
 	isTheCopy := !nodesUpload && (len(local) > 0 || a.hasSavedHere())
 	a.Checked = unreached == nil && (hasStore || isTheCopy)
-	if !a.Checked {
-		return ctx.Err()
+	if a.Checked {
+		a.expectHeads(chains)
+		a.Missing = slices.DeleteFunc(chains.Missing(a.since, time.Time{}), a.isWaiting)
 	}
-	a.expectHeads(&chains)
-	a.Missing = slices.DeleteFunc(chains.Missing(a.since, time.Time{}), a.isWaiting)
-	a.askForMissing()
+	a.askForMissing(ctx)
+	a.askForDamaged(ctx, stored)
 	return ctx.Err()
 }
 
-func (a *auditAssessor) addPieces(ctx context.Context, store auditfetch.Source, chains *audittrail.Chains) error {
+// listStores returns the pieces in the object stores. The error says why it has left a store out.
+func (a *auditAssessor) listStores(ctx context.Context) (pieces []audittrail.Listed, hasStore bool, _ error) {
+	var stores auditfetch.Sources
+	errs := []error{addAuditStores(ctx, a.run, a.view, &stores)}
+	for _, store := range stores.All {
+		listed, err := a.list(ctx, store)
+		pieces = append(pieces, listed...)
+		errs = append(errs, err)
+	}
+	hasStore = len(stores.All) > 0
+	if hasStore && len(a.keepers) == 0 {
+		a.Place = stores.All[0].Name()
+	}
+	return pieces, hasStore, errors.Join(errs...)
+}
+
+func (a *auditAssessor) list(ctx context.Context, store auditfetch.Source) ([]audittrail.Listed, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*listTime)
 	defer cancel()
 	pieces, err := auditfetch.ListSince(ctx, store, a.since)
-	for _, l := range a.withoutCopies(pieces) {
-		chains.Add(l.Piece)
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", store.Name(), err)
 	}
-	return err
+	return a.withoutCopies(pieces), nil
 }
 
 // withoutCopies drops the pieces of other clusters that were restored from the same backups.
@@ -172,10 +216,12 @@ func (a *auditAssessor) hasSavedHere() bool {
 	return slices.ContainsFunc(a.streams, func(s clusterdir.AuditStream) bool { return s.End.InFolder && s.End.By == person })
 }
 
-// expectHeads leaves out a head that only its node may have, or only the computer of a daily job.
+// expectHeads leaves out a head that only its node may have, or only the computer of a daily job. The head of a lost
+// machine is a part of that loss.
 func (a *auditAssessor) expectHeads(chains *audittrail.Chains) {
 	for _, s := range a.streams {
-		if s.End.How == clusterdir.AuditSaved || (!s.HasEnded() && time.Since(s.Head.Last) > maxUncopied) {
+		isLost := slices.ContainsFunc(a.absences, func(m absence) bool { return m.isLoss() && slices.Contains(m.Streams, s.Head.Stream) })
+		if s.End.How == clusterdir.AuditSaved || (!isLost && time.Since(s.Head.Last) > maxUncopied) {
 			chains.Expect(s.Head)
 		}
 	}
@@ -197,23 +243,48 @@ func (a *auditAssessor) isWaiting(gap audittrail.Gap) bool {
 	})
 }
 
-func (a *auditAssessor) askForMissing() {
-	if len(a.Missing) == 0 {
-		return
-	}
-	gap := a.Missing[len(a.Missing)-1]
-	text := fmt.Sprintf("The audit log has a GAP: %s.", gap)
-	if len(a.Missing) > 1 {
-		text = fmt.Sprintf("The audit log has %d GAPS. In the latest, %s.", len(a.Missing), gap)
-	}
-	for _, s := range a.streams {
-		if s.Head.Stream == gap.Stream && s.End.InFolder {
-			a.ask(fmt.Sprintf("%s %s has saved that machine's entries in %s, so copy them from that computer.", text, s.End.By, a.run.Dir.Path(CopiesDir)))
-			return
+func (a *auditAssessor) askForMissing(ctx context.Context) {
+	var repairable, lost []audittrail.Gap
+	for _, gap := range a.Missing {
+		switch {
+		case a.isAccepted(gap):
+		case a.mayBeRepaired(ctx, gap):
+			repairable = append(repairable, gap)
+		default:
+			lost = append(lost, gap)
 		}
 	}
-	a.ask(text+" Fetch what the nodes still have, and otherwise look in other copies of "+a.run.Dir.Path(CopiesDir)+".",
-		a.run.Dir.Command("snapshot fetch"))
+	if len(repairable) > 0 {
+		if advice := a.adviceOfSaver(repairable); advice != "" {
+			a.ask(describeGaps(repairable) + " " + advice)
+		} else {
+			a.ask(describeGaps(repairable)+" Fetch what the nodes still have.", a.run.Dir.Command("snapshot fetch"))
+		}
+	}
+	if len(lost) > 0 {
+		a.news.noted.Gaps = append(a.news.noted.Gaps, lost...)
+		a.askToAccept(describeGaps(lost), cmp.Or(a.adviceOfSaver(lost), a.adviceOfCopies()))
+	}
+}
+
+func describeGaps(gaps []audittrail.Gap) string {
+	if len(gaps) == 1 {
+		return fmt.Sprintf("The audit log has a GAP: %s.", gaps[0])
+	}
+	return fmt.Sprintf("The audit log has %d GAPS. In the latest, %s.", len(gaps), gaps[len(gaps)-1])
+}
+
+// adviceOfSaver concerns the latest gap. It is empty unless a person has saved its stream.
+func (a *auditAssessor) adviceOfSaver(gaps []audittrail.Gap) string {
+	saver := a.saverOf(gaps[len(gaps)-1])
+	if saver == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s has saved that machine's entries in %s, so copy them from that computer.", saver, a.run.Dir.Path(CopiesDir))
+}
+
+func (a *auditAssessor) adviceOfCopies() string {
+	return "No node or store has those entries, so look in other copies of " + a.run.Dir.Path(CopiesDir) + "."
 }
 
 // checkFiles compares the newest files on this computer with their names.
@@ -228,9 +299,30 @@ func (a *auditAssessor) checkFiles(ctx context.Context, local []audittrail.Liste
 			a.Damaged = append(a.Damaged, l.Piece)
 		}
 	}
-	if len(a.Damaged) > 0 {
-		a.ask(fmt.Sprintf("%s contains %s of the audit log, such as %s. A fetch replaces what a node or a store still has.",
-			a.run.Dir.Path(CopiesDir), page.Plural(len(a.Damaged), "DAMAGED piece", "DAMAGED pieces"), a.Damaged[0].Name()),
-			a.run.Dir.Command("snapshot fetch"))
+}
+
+func (a *auditAssessor) askForDamaged(ctx context.Context, stored []audittrail.Listed) {
+	var repairable, lost []audittrail.Piece
+	for _, piece := range a.Damaged {
+		gap := audittrail.GapOf(piece)
+		isStored := slices.ContainsFunc(stored, func(l audittrail.Listed) bool { return l.Piece == piece })
+		switch {
+		case a.isAccepted(gap):
+		case isStored || !a.Checked || a.mayBeRepaired(ctx, gap):
+			repairable = append(repairable, piece)
+		default:
+			lost = append(lost, piece)
+			a.news.noted.Gaps = append(a.news.noted.Gaps, gap)
+		}
+	}
+	describe := func(pieces []audittrail.Piece) string {
+		return fmt.Sprintf("%s contains %s of the audit log, such as %s.",
+			a.run.Dir.Path(CopiesDir), page.Plural(len(pieces), "DAMAGED piece", "DAMAGED pieces"), pieces[0].Name())
+	}
+	if len(repairable) > 0 {
+		a.ask(describe(repairable)+" A fetch replaces what a node or a store still has.", a.run.Dir.Command("snapshot fetch"))
+	}
+	if len(lost) > 0 {
+		a.askToAccept(describe(lost), a.adviceOfCopies())
 	}
 }

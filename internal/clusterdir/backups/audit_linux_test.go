@@ -40,7 +40,18 @@ type auditSite struct {
 	run        *clusterdir.Run
 	live, gone *audittest.Node
 	copies     string
+	said       []string
 	change     func(*operator.AuditStatus) // of the live node
+}
+
+func newAuditSite(t *testing.T) *auditSite {
+	s := &auditSite{T: t, api: operatortest.NewSite(t), change: func(*operator.AuditStatus) {}}
+	s.run = &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Access: alice{}, Provider: unrendered{}}
+	s.run.Say = func(text string) { s.said = append(s.said, text) }
+	s.copies = s.run.Dir.Path(CopiesDir)
+	s.live = audittest.Start(t, s.api, "prod-1")
+	s.gone = audittest.Start(t, s.api, "prod-2")
+	return s
 }
 
 func (s *auditSite) view() clusterdir.View {
@@ -104,6 +115,10 @@ func TestStatusOfTheAuditLog(t *testing.T) {
 			s.useBucket()
 			must.NoError(s, os.Remove(audittest.Path(s.live.Bucket, s.live.Write(ago(time.Minute)))))
 		}, "piece 1 of prod-1"},
+		"a bucket whose audit log cannot be listed": {func(s *auditSite) {
+			s.useBucket()
+			must.NoError(s, os.WriteFile(s.live.Bucket+"/audit", nil, 0o600))
+		}, "cannot be checked"},
 		"a destroyed machine": {(*auditSite).destroy, ""},
 		"its tail deleted in the bucket": {func(s *auditSite) {
 			s.useBucket()
@@ -127,31 +142,12 @@ func TestStatusOfTheAuditLog(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &auditSite{T: t, api: operatortest.NewSite(t), change: func(*operator.AuditStatus) {}}
-			s.run = &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Access: alice{}, Provider: unrendered{}, Say: func(string) {}}
-			s.copies = s.run.Dir.Path(CopiesDir)
-			s.live = audittest.Start(t, s.api, "prod-1")
-			s.gone = audittest.Start(t, s.api, "prod-2")
+			s := newAuditSite(t)
 			c.happen(s)
 			tasks := must.Get(AssessAudit(t.Context(), s.run, s.view())).Tasks
 			if !strings.Contains(fmt.Sprint(tasks), c.task) || (c.task == "") != (len(tasks) == 0) || len(tasks) > 1 {
 				t.Errorf("the tasks are %v, want %q", tasks, c.task)
 			}
 		})
-	}
-}
-
-// The node can have become active, and have failed, since the last up.
-func TestSearchWarnsOfALostNodeThatHadWrittenNothingAtTheLastUp(t *testing.T) {
-	run := &clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Access: alice{}, Provider: unrendered{}, Say: func(string) {}}
-	host := "192.0.2.1"
-	standby := clusterdir.AuditStream{Standby: clusterdir.AuditStandby{Name: "prod-2", NodeID: "id"}, Host: host}
-	must.NoError(t, run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = r.Audit.With(standby) }))
-	for range 2 {
-		must.NoError(t, auditRecord{run}.Lost(host))
-	}
-	sources := must.Get(AuditSources(t.Context(), run, time.Time{}, time.Time{}))
-	if len(sources.Warnings) != 1 || !strings.Contains(sources.Warnings[0], "prod-2 was destroyed") {
-		t.Errorf("warnings: %q", sources.Warnings)
 	}
 }

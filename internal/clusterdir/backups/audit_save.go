@@ -3,6 +3,7 @@ package backups
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -18,7 +19,7 @@ import (
 // AuditSaver returns the means to save audit logs to [CopiesDir].
 func AuditSaver(r *clusterdir.Run) *removal.Audit {
 	return &removal.Audit{Folder: r.Dir.Path(CopiesDir), Risked: r.Options.NoBackup, Override: "run " + r.RepeatWith("--no-backup"),
-		Record: auditRecord{r}, Say: r.Say}
+		CheckFolder: r.Dir.CheckBackups, Record: auditRecord{r}, Say: r.Say}
 }
 
 type auditRecord struct{ *clusterdir.Run }
@@ -35,38 +36,51 @@ func (r auditRecord) Saved(host string, heads []audittrail.Piece, place string) 
 		for _, head := range heads {
 			record.Audit = record.Audit.With(clusterdir.AuditStream{Head: head, Host: host, End: end})
 		}
-		record.Audit = record.Audit.WithStandbysEnded(host, end)
+		// The streams, if any, say what became of the entries of a former standby.
+		isStandby := func(s clusterdir.AuditStream) bool { return s.Host == host && s.Head.IsZero() }
+		record.Audit = record.Audit.WithEnd(r.end(clusterdir.AuditSaved), isStandby)
 	})
 }
 
 func (r auditRecord) Lost(host string) error {
 	record, err := r.Dir.Record()
-	stream := record.Audit.LastAt(host)
-	if err != nil || stream.Host != host || stream.HasEnded() {
+	isOpen := func(s clusterdir.AuditStream) bool { return s.Host == host && endOf(record, s).IsZero() }
+	if err != nil || !slices.ContainsFunc(record.Audit, isOpen) {
 		return err
 	}
-	stream.End = r.end(clusterdir.AuditLost)
-	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
-		record.Audit = record.Audit.With(stream).WithStandbysEnded(host, stream.End)
+	end := r.end(clusterdir.AuditLost)
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Audit = record.Audit.WithEnd(end, isOpen) })
+}
+
+func sealsAudit(n clusterdir.Node) bool { return keepsAudit(n) && n.Status.Audit.Sealing }
+
+// HasUnrecordedAuditLog reports whether a node could be lost without a trace in the record.
+func HasUnrecordedAuditLog(record clusterdir.Record, v clusterdir.View) bool {
+	return slices.ContainsFunc(v.Select(sealsAudit), func(n clusterdir.Node) bool {
+		return !slices.ContainsFunc(record.Audit, func(s clusterdir.AuditStream) bool { return !s.HasEnded() && holds(n, s) })
 	})
 }
 
-// RecordAuditHeads has the nodes that serve seal their entries, and records their heads. A node that fails is left out,
-// because status reports that.
+// RecordAuditHeads has the nodes seal their entries, and records their heads. A sealed server is included, because it may
+// serve before the next run. A node that fails is left out, because status reports that.
 func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
-	seals := func(n clusterdir.Node) bool { return n.Serves() && n.Status.Audit != nil && n.Status.Audit.Sealing }
-	nodes := v.Select(seals)
+	nodes := v.Select(sealsAudit)
 	seal := func(ctx context.Context, n *nodeclient.Node) (operator.AuditStatus, error) {
 		return auditfetch.Seal(ctx, n, false)
 	}
 	var news []clusterdir.AuditStream
 	for i, sealed := range nodeclient.Each(ctx, clusterdir.Clients(nodes), seal) {
-		if sealed.Err == nil && len(sealed.Result.Heads) == 0 {
-			standby := clusterdir.AuditStandby{Name: nodes[i].Name, NodeID: nodes[i].Status.NodeID}
-			news = append(news, clusterdir.AuditStream{Standby: standby, Host: nodes[i].Host()})
+		if sealed.Err != nil {
+			continue
 		}
+		stream := clusterdir.AuditStream{Host: nodes[i].Host(), Seen: nodes[i].Status.Time.UTC().Truncate(time.Second)}
 		for _, head := range sealed.Result.Heads {
-			news = append(news, clusterdir.AuditStream{Head: head, Host: nodes[i].Host()})
+			stream.Head = head
+			news = append(news, stream)
+		}
+		if len(sealed.Result.Heads) == 0 {
+			stream.Standby = clusterdir.AuditStandby{Name: nodes[i].Name, NodeID: nodes[i].Status.NodeID}
+			news = append(news, stream)
 		}
 	}
 	if len(news) == 0 {

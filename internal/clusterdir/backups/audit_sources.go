@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -16,9 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
-// AuditSources returns the places that can have entries of a period. A zero time leaves that end open. A place that
-// cannot be reached is noted in the result, and costs a few seconds.
-func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time) (auditfetch.Sources, error) {
+// AuditSources returns the places that can have entries. A place that cannot be reached is noted in the result, and costs a
+// few seconds.
+func AuditSources(ctx context.Context, r *clusterdir.Run) (auditfetch.Sources, error) {
 	record, err := r.Dir.Record()
 	if err != nil {
 		return auditfetch.Sources{}, err
@@ -26,53 +25,37 @@ func AuditSources(ctx context.Context, r *clusterdir.Run, since, until time.Time
 	s := auditfetch.Sources{All: []auditfetch.Source{localAudit(r)}, Keep: auditRetention(ctx, r)}
 	for _, stream := range record.Audit {
 		s.Heads = append(s.Heads, stream.Head)
-		endsBefore := stream.End.Time.Before(since)
-		beginsLater := !until.IsZero() && stream.Head.Last.After(until)
-		if stream.End.How == clusterdir.AuditLost && !endsBefore && !beginsLater {
-			warnOfLoss(&s, stream)
-		}
 	}
 	var v clusterdir.View
 	if !record.Teardown.Finished {
 		v, err = r.Observe(ctx)
 	}
 	s.Family = record.FamilyIn(v)
+	for _, machine := range absencesIn(r.Dir, record, v) {
+		s.Absences = append(s.Absences, machine.Absence)
+	}
 	shouldHaveNodes := record.ClusterID != "" && !record.Teardown.Finished
-	if len(v.Nodes) == 0 && (shouldHaveNodes || err != nil) {
-		addUnlocated(&s, record.Audit, r.Provider.Cluster().Size, cmp.Or(err, errors.New("no machine is running")))
+	isOff := len(v.Nodes) == 0 && shouldHaveNodes
+	if err != nil || isOff && !namesAllNodes(record.Audit, r.Provider.Cluster().Size) {
+		s.Absences = append(s.Absences, auditfetch.Unasked("the cluster", cmp.Or(err, errors.New("no machine is running"))))
 	}
 	if err := addAuditStores(ctx, r, v, &s); err != nil {
 		s.Unreadable = fmt.Errorf("cannot read the object store: %w", err)
 	}
-	for _, n := range v.Select(func(n clusterdir.Node) bool { return !n.Answers() }) {
-		s.AddUnasked(n.Name, n.Err)
-	}
-	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Select(clusterdir.Node.Answers)))
+	s.Unreadable = errors.Join(s.Unreadable, r.Dir.CheckBackups())
+	s.AddOutboxesOf(ctx, clusterdir.Statuses(v.Nodes))
 	return s, ctx.Err()
 }
 
-func warnOfLoss(s *auditfetch.Sources, stream clusterdir.AuditStream) {
-	affected := "any that it wrote"
-	if !stream.Head.IsZero() {
-		affected = "those after " + stream.Head.Last.Format(time.RFC3339)
-	}
-	s.Warn("%s was destroyed on %s without handing out its last entries, so %s may be incomplete.",
-		stream.Node(), stream.End.Time.Format(time.DateOnly), affected)
-}
-
-// addUnlocated takes the nodes from the record, because the platform names none while the whole cluster is off.
-func addUnlocated(s *auditfetch.Sources, streams clusterdir.AuditStreams, size int, reason error) {
-	var nodes []string
+// namesAllNodes is false if a node has joined since the last up. The platform names none while the whole cluster is off.
+func namesAllNodes(streams clusterdir.AuditStreams, size int) bool {
+	hosts := map[string]bool{}
 	for _, stream := range streams {
-		if !stream.HasEnded() && !slices.Contains(nodes, stream.Node()) {
-			nodes = append(nodes, stream.Node())
-			s.AddUnasked(stream.Node(), reason)
+		if !stream.HasEnded() && !stream.Former {
+			hosts[stream.Host] = true
 		}
 	}
-	// A node that has not served at the end of an up is not recorded.
-	if len(nodes) == 0 || len(nodes) < size {
-		s.Warn("The nodes cannot be asked, so their latest entries may be missing: %s", operator.ErrorOf(reason).Message)
-	}
+	return len(hosts) >= max(size, 1)
 }
 
 func localAudit(r *clusterdir.Run) audittrail.Store {

@@ -40,7 +40,6 @@ func TestNothingIsWrittenToOrCountedInAnUnmountedFolder(t *testing.T) {
 	n.Status.Backups = &operator.BackupStatus{}
 	v := clusterdir.View{Nodes: []clusterdir.Node{n}}
 	saver := AuditSaver(r)
-	saver.CheckFolder = r.Dir.CheckBackups
 	_, ofDeletion := Delete(t.Context(), r)
 	_, ofDefault := Archive(r.Dir, "")
 	_, ofRestore := Archive(r.Dir, r.Dir.Path(CopiesDir))

@@ -24,22 +24,10 @@ type Sources struct {
 	Family *lineage.Family
 	// Keep is for how long the stores keep a piece. It is zero if that is unknown.
 	Keep time.Duration
-	// Warnings are sentences about entries that the sources may lack.
-	Warnings []string
-	Unasked  []Unasked
-	// Unreadable is why an object store is not among the sources.
+	// Absences are those of the machines that may have entries which no source has.
+	Absences []Absence
+	// Unreadable is why a store is not among the sources.
 	Unreadable error
-}
-
-// Unasked is a node that has not handed out its latest entries.
-type Unasked struct {
-	Node   string // its name or its address
-	Reason string
-}
-
-// AddUnasked notes the failure of a node.
-func (s *Sources) AddUnasked(node string, err error) {
-	s.Unasked = append(s.Unasked, Unasked{node, operator.ErrorOf(err).Message})
 }
 
 // Statuses are the answers of a cluster's nodes.
@@ -48,6 +36,11 @@ type Statuses = []nodeclient.Outcome[operator.NodeStatus]
 // SourcesOf has the nodes seal their entries, and returns their object stores and their outboxes.
 func SourcesOf(ctx context.Context, statuses Statuses) Sources {
 	s := Sources{Family: backupfetch.FamilyOf(statuses)}
+	for _, o := range statuses {
+		if a, isAbsent := AbsenceOf(o); isAbsent {
+			s.Absences = append(s.Absences, a)
+		}
+	}
 	s.AddStoresOf(statuses, nil)
 	s.AddOutboxesOf(ctx, statuses)
 	return s
@@ -62,30 +55,23 @@ func (s *Sources) AddStoresOf(statuses Statuses, except []string) {
 	}
 }
 
-// AddOutboxesOf has the nodes seal their entries, and adds their outboxes and their heads.
+// AddOutboxesOf has the nodes seal their entries, and adds their outboxes and their heads. It adds an absence for a node that
+// fails to do so, and leaves [AbsenceOf] to the caller.
 func (s *Sources) AddOutboxesOf(ctx context.Context, statuses Statuses) {
-	for _, o := range statuses {
-		if o.Err != nil {
-			s.AddUnasked(o.Node.Address, o.Err)
-		} else if !hasOutbox(o.Result) {
-			s.Warn("%s hands out no audit log, because %s.", o.Node.Address, WhyNone(o.Result))
-		}
-	}
 	keepers := keepersOf(statuses)
 	for i, sealed := range sealAll(ctx, keepers) {
 		audit := sealed.Result
 		if sealed.Err != nil {
-			s.AddUnasked(sealed.Node.Address, sealed.Err)
 			audit = *keepers[i].Result.Audit
+		}
+		if _, isKnown := AbsenceOf(keepers[i]); sealed.Err != nil && !isKnown {
+			a := Absence{Node: sealed.Node.Address, Reason: cannotSeal(operator.ErrorOf(sealed.Err).Message)}
+			a.Add(audit.Heads...)
+			s.Absences = append(s.Absences, a)
 		}
 		s.Heads = append(s.Heads, audit.Heads...)
 		s.All = append(s.All, Remote{Node: sealed.Node})
 	}
-}
-
-// Warn adds a warning.
-func (s *Sources) Warn(format string, args ...any) {
-	s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...))
 }
 
 func hasOutbox(status operator.NodeStatus) bool { return status.Audit != nil && !status.IsLocked() }

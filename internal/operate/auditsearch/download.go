@@ -73,4 +73,5 @@ func (d *download) close() {
 	if d.stop != nil {
 		d.stop()
 	}
+	d.coming = nil
 }

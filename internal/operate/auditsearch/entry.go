@@ -20,9 +20,11 @@ type entry struct {
 	Request request   `json:"request"`
 
 	Response struct {
-		Auth     token     `json:"auth"` // of a login, or of a token that was created
-		Data     data      `json:"data"`
-		WrapInfo *struct{} `json:"wrap_info"`
+		Auth     token `json:"auth"` // of a login, or of a token that was created
+		Data     data  `json:"data"`
+		WrapInfo *struct {
+			Accessor string `json:"wrapped_accessor"`
+		} `json:"wrap_info"`
 	} `json:"response"`
 }
 
@@ -84,6 +86,20 @@ func (e *entry) parse(line []byte) bool {
 }
 
 func (e *entry) isResponse() bool { return e.Type == "response" }
+
+// createPath begins the paths at which one token creates another, which may be an orphan or have a role.
+const createPath = "auth/token/create"
+
+// createdToken returns the token that the caller has created, or zero.
+func (e *entry) createdToken() tokenID {
+	switch {
+	case !strings.HasPrefix(e.Request.Path, createPath) || !e.Auth.isValid():
+		return 0
+	case e.Response.WrapInfo != nil:
+		return idOf(e.Response.WrapInfo.Accessor)
+	}
+	return e.Response.Auth.id()
+}
 
 func (e *entry) isTorn() bool { return e.Type == "torn" }
 

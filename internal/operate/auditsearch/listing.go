@@ -29,6 +29,25 @@ type listing struct {
 	lineages   map[lineage.ID]bool // of the other streams
 }
 
+func (s Search) newListing(report *reporter) *listing {
+	l := &listing{report: report, family: s.Family, ownStreams: map[string]bool{}, lineages: map[lineage.ID]bool{}}
+	for _, source := range s.Sources {
+		l.sources = append(l.sources, &download{Source: source})
+	}
+	for _, head := range s.Heads {
+		l.chains.Expect(head)
+		l.ownStreams[head.Stream] = true
+	}
+	return l
+}
+
+// close ends the downloads that are under way.
+func (l *listing) close() {
+	for _, source := range l.sources {
+		source.close()
+	}
+}
+
 // reportLineages names the lineages that were left out, or that could not be told apart.
 func (l *listing) reportLineages() {
 	if l.family == nil && len(l.lineages) > 1 {
@@ -55,16 +74,7 @@ func (l *listing) admits(p audittrail.Piece) bool {
 // offers returns the pieces from the month of since on, by their first entries. It keeps only one month in memory.
 func (l *listing) offers(ctx context.Context, since time.Time) iter.Seq[offer] {
 	return func(yield func(offer) bool) {
-		months := map[string][]*download{}
-		for _, source := range l.sources {
-			names, err := source.Months(ctx, since)
-			if err != nil {
-				l.report.problem(fmt.Errorf("cannot list %s: %w", source.Name(), err))
-			}
-			for _, name := range names {
-				months[name] = append(months[name], source)
-			}
-		}
+		months := l.months(ctx, since)
 		for _, month := range slices.Sorted(maps.Keys(months)) {
 			for _, o := range l.month(ctx, month, months[month]) {
 				if !yield(o) {
@@ -73,6 +83,21 @@ func (l *listing) offers(ctx context.Context, since time.Time) iter.Seq[offer] {
 			}
 		}
 	}
+}
+
+// months returns the sources of each month from that of since on.
+func (l *listing) months(ctx context.Context, since time.Time) map[string][]*download {
+	months := map[string][]*download{}
+	for _, source := range l.sources {
+		names, err := source.Months(ctx, since)
+		if err != nil {
+			l.report.problem(fmt.Errorf("cannot list %s: %w", source.Name(), err))
+		}
+		for _, name := range names {
+			months[name] = append(months[name], source)
+		}
+	}
+	return months
 }
 
 func (l *listing) month(ctx context.Context, month string, sources []*download) []offer {

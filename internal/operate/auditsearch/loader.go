@@ -109,6 +109,7 @@ func (l *loader) reportOtherKeys() {
 	if o.count == 0 {
 		return
 	}
+	l.otherKeys.count = 0
 	names := o.first.Name()
 	if o.count > 1 {
 		names += " to " + o.last.Name()

@@ -2,31 +2,101 @@ package auditsearch
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"hash/maphash"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 )
 
-// token is what an entry says about a token. The server does not hash these values.
+// root is the person of every root token.
+const root = "root"
+
+// token is what an entry says about a token. The server hashes only its accessor and the token itself.
 type token struct {
 	// DisplayName is the path of the auth method with dashes, and then the name that the method has chosen, if any.
 	DisplayName string   `json:"display_name"`
 	EntityID    string   `json:"entity_id"`
 	Policies    []string `json:"policies"`
+	Accessor    string   `json:"accessor"` // empty for a batch token
+	Token       string   `json:"client_token"`
+	Issued      string   `json:"token_issue_time"` // in whole seconds
 	Metadata    struct {
 		CertName           string `json:"cert_name"`
 		CommonName         string `json:"common_name"`
 		Username           string `json:"username"`
 		Email              string `json:"email"`
+		Role               string `json:"role"`
 		RoleName           string `json:"role_name"`
 		ServiceAccountName string `json:"service_account_name"`
+		// Others include the claims of OIDC and JWT, whose keys a role chooses freely.
+		Others jsontext.Value `json:",embed"`
 	} `json:"metadata"`
+}
+
+// tokenID is a digest of the hash by which the entries of one audit device name a token. It is zero for no token.
+type tokenID uint64
+
+var tokenSeed = maphash.MakeSeed()
+
+func idOf(hash string) tokenID {
+	if hash == "" {
+		return 0
+	}
+	return tokenID(maphash.String(tokenSeed, hash))
+}
+
+func (t *token) id() tokenID { return idOf(cmp.Or(t.Accessor, t.Token)) }
+
+func (t *token) isValid() bool { return t.DisplayName != "" || len(t.Policies) > 0 }
+
+func (t *token) isRoot() bool { return slices.Contains(t.Policies, root) }
+
+// rolloutAdmin returns the admin whose rollout has created the token, or "".
+func (t *token) rolloutAdmin() string {
+	admin, isRollout := strings.CutPrefix(t.DisplayName, "token-rollout-")
+	if !isRollout || !slices.Equal(t.Policies, []string{policies.Rollout}) {
+		return ""
+	}
+	return admin
+}
+
+// isDerived reports whether another token has created this one, so that only other entries can name its person.
+func (t *token) isDerived() bool {
+	isOfTokenStore := t.DisplayName == "token" || strings.HasPrefix(t.DisplayName, "token-")
+	return isOfTokenStore && !t.isRoot() && t.rolloutAdmin() == ""
+}
+
+// isLogin reports whether an auth method has issued the token.
+func (t *token) isLogin() bool {
+	return t.isValid() && !t.isRoot() && !t.isDerived() && t.rolloutAdmin() == ""
+}
+
+// claims returns the names that the auth method has put into the metadata. A client chooses those of AppRole.
+func (t *token) claims() []string {
+	meta := &t.Metadata
+	if !t.isLogin() || meta.RoleName != "" {
+		return nil
+	}
+	claims := []string{meta.Email, meta.Username}
+	if meta.Role == "" || len(meta.Others) == 0 {
+		return claims
+	}
+	var others map[string]any
+	_ = json.Unmarshal(meta.Others, &others, lenient) // It was parsed with its entry.
+	for _, value := range others {
+		if text, isText := value.(string); isText {
+			claims = append(claims, text)
+		}
+	}
+	return claims
 }
 
 // caller returns the token of the request. A login has none, and gets the token of its response.
 func (e *entry) caller() *token {
-	if e.Auth.DisplayName == "" && len(e.Auth.Policies) == 0 {
+	if !e.Auth.isValid() {
 		return &e.Response.Auth
 	}
 	return &e.Auth
@@ -35,7 +105,7 @@ func (e *entry) caller() *token {
 // person returns who has sent a request, and by which auth method. Both are empty without a valid token.
 func (e *entry) person() (name, login string) {
 	t := e.caller()
-	if t.DisplayName == "" && len(t.Policies) == 0 {
+	if !t.isValid() {
 		return e.Request.claimedUser()
 	}
 	return t.person()
@@ -54,14 +124,13 @@ func (r *request) claimedUser() (name, login string) {
 // person prefers the display name, whose beginning no client can choose. Whoever creates a token or a secret id of
 // AppRole chooses its metadata, and could so put another person's name on their requests.
 func (t *token) person() (name, login string) {
-	meta := t.Metadata
-	admin, isRollout := strings.CutPrefix(t.DisplayName, "token-rollout-")
+	meta := &t.Metadata
 	switch {
-	case slices.Contains(t.Policies, "root"):
-		return "root", t.DisplayName
-	case isRollout && slices.Equal(t.Policies, []string{policies.Rollout}):
-		return admin, "token-rollout"
-	case strings.HasPrefix(t.DisplayName, "token-"), t.DisplayName == "token":
+	case t.isRoot():
+		return root, t.DisplayName
+	case t.rolloutAdmin() != "":
+		return t.rolloutAdmin(), "token-rollout"
+	case t.isDerived():
 		return cmp.Or(t.EntityID, t.DisplayName), t.DisplayName
 	case meta.RoleName != "":
 		return meta.RoleName, t.DisplayName
@@ -73,10 +142,11 @@ func (t *token) person() (name, login string) {
 			return user, method
 		}
 	}
+	// The user's claim is often an opaque id. Only at a default path is it clear where the method's name ends.
 	if method, user, _ := strings.Cut(t.DisplayName, "-"); user != "" && (method == "oidc" || method == "jwt") {
-		return cmp.Or(meta.Email, meta.Username, user), method // The user's claim is often an opaque id.
+		return cmp.Or(meta.Email, meta.Username, user), method
 	}
-	return t.DisplayName, t.DisplayName
+	return cmp.Or(meta.Email, meta.Username, t.DisplayName), t.DisplayName
 }
 
 // isBy reports whether a name stands for the sender of a request. It errs towards a match, since the result shows the
@@ -89,7 +159,8 @@ func (e *entry) isBy(name string) bool {
 			return true
 		}
 	}
-	return strings.EqualFold(person+"@"+t.Metadata.CertName, name)
+	isClaimed := slices.ContainsFunc(t.claims(), func(claim string) bool { return isCalled(claim, name) })
+	return isClaimed || t.Metadata.CertName != "" && strings.EqualFold(person+"@"+t.Metadata.CertName, name)
 }
 
 // isCalled accepts a name without the auth method before it, and without the domain after it.

@@ -63,6 +63,9 @@ func TestPeopleAreNamedAndFound(t *testing.T) {
 		`"auth":{"display_name":"corp-ldap-bob","metadata":{"username":"b\u006fb"},"entity_id":"e1"}`:          {"bob corp-ldap", "bob e1", "corp"},
 		`"auth":{"display_name":"oidc-carol@example.net","metadata":{"role":"dev"}}`:                           {"carol@example.net oidc", "carol carol@example.net", "dev"},
 		`"auth":{"display_name":"oidc-00u1a2b","metadata":{"email":"dan@example.net"}}`:                        {"dan@example.net oidc", "dan 00u1a2b", ""},
+		`"auth":{"display_name":"okta-eu-00u7","metadata":{"email":"bob@example.net","username":"bsmith"}}`:    {"bob@example.net okta-eu-00u7", "bob bsmith 00u7", "okta"},
+		`"auth":{"display_name":"entra-00u7","metadata":{"role":"dev","upn":"bob@example.net","n":1}}`:         {"entra-00u7 entra-00u7", "bob bob@example.net", "dev"},
+		`"auth":{"display_name":"approle","metadata":{"role_name":"web","role":"x","email":"alice"}}`:          {"web approle", "web", "alice"},
 		`"auth":{"display_name":"sso-carol@example.net"}`:                                                      {"sso-carol@example.net sso-carol@example.net", "carol carol@example.net", ""},
 		`"auth":{"display_name":"approle","metadata":{"role_name":"web","username":"alice"}}`:                  {"web approle", "web", "alice"},
 		`"auth":{"display_name":"token","metadata":{"username":"alice"},"entity_id":"e1"}`:                     {"e1 token", "e1", "alice"},
@@ -116,6 +119,37 @@ func TestWriteStandsForEveryOperationThatStoresAValue(t *testing.T) {
 	}
 }
 
+func TestDeletionIsFoundInEveryForm(t *testing.T) {
+	const kv = `"mount_type":"kv","mount_point":"team/kv/",`
+	const secret = "team/kv/payments/db team/kv/data/payments/db team/+/payments team/kv/pay* */db"
+	for request, c := range map[string]struct{ matches, others string }{
+		kv + `"operation":"delete","path":"team/kv/data/payments/db"`:     {secret, "team/kv/other"},
+		kv + `"operation":"delete","path":"team/kv/metadata/payments/db"`: {secret, "team/kv/data/other"},
+		kv + `"operation":"update","path":"team/kv/delete/payments/db"`:   {secret, "team/kv/other"},
+		kv + `"operation":"create","path":"team/kv/destroy/payments/db"`:  {secret, "team/kv/other"},
+		kv + `"operation":"update","path":"team/kv/undelete/payments/db"`: {"", secret},
+		kv + `"operation":"update","path":"team/kv/data/destroy"`:         {"", "team"},
+		kv + `"operation":"read","path":"team/kv/delete/payments/db"`:     {"", secret},
+
+		`"operation":"delete","path":"sys/mounts/team/kv"`:                       {secret + " team sys/mounts t*/x", "team/kv2/db team/k other/*"},
+		`"operation":"delete","path":"sys/mounts/kv","namespace":{"path":"eu/"}`: {"eu/kv/db kv/db", "us/kv/db"},
+		`"operation":"update","path":"sys/mounts/team/kv"`:                       {"", secret},
+		`"operation":"delete","path":"sys/auth/userpass"`:                        {"auth/userpass/users/bob", "userpass/users"},
+		`"operation":"delete","path":"sys/namespaces/eu"`:                        {"eu/kv/db", "us/kv/db"},
+		`"operation":"update","path":"auth/approle/role/web/secret-id/destroy"`:  {"auth/approle/role/web", ""},
+		`"operation":"update","path":"identity/entity/batch-delete"`:             {"identity", ""},
+	} {
+		e := parsed(t, `"request":{`+request+`}`)
+		for want, paths := range map[bool]string{true: c.matches, false: c.others} {
+			for typed := range strings.FieldsSeq(paths) {
+				if newMatcher(Query{Paths: []string{typed}, Operations: []string{"delete"}}).matches(e) != want {
+					t.Errorf("%s deletes %s: want %t", request, typed, want)
+				}
+			}
+		}
+	}
+}
+
 func TestMisusedTokenOfANodeIsNoRoutine(t *testing.T) {
 	const agent = `"auth":{"policies":["strongroom-agent"]},`
 	for members, want := range map[string]bool{
@@ -140,6 +174,9 @@ func TestParseTime(t *testing.T) {
 		"yesterday":                    "01-30 00:00:00 to 01-31 00:00:00",
 		"Today":                        "01-31 00:00:00 to 02-01 00:00:00",
 		"yesterday +01:00":             "01-29 23:00:00 to 01-30 23:00:00",
+		"yesterday +13:00":             "01-30 11:00:00 to 01-31 11:00:00",
+		"today 00:30 +13":              "01-31 11:30:00",
+		"today -13:00":                 "01-30 13:00:00 to 01-31 13:00:00",
 		"yesterday 14:30":              "01-30 14:30:00",
 		"2027-01-04":                   "01-04 00:00:00 to 01-05 00:00:00",
 		"2027-01-04 14:30":             "01-04 14:30:00",

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,7 +17,7 @@ const (
 	blockSize = 128 << 10
 	// blocksAhead bounds the blocks of a piece that are parsed or wait to be merged.
 	blocksAhead = 8
-	// maxLine is the longest entry for which there is memory, since its buffer and a copy of it may exist at once.
+	// maxLine is the longest entry that is not shortened. Its buffer and a copy of it may exist at once.
 	maxLine = 24 << 20
 )
 
@@ -39,7 +40,8 @@ type found struct {
 	line       []byte
 	id         string
 	isResponse bool
-	matches    bool // false for a response that is kept only because its request may have matched
+	matches    bool    // false for a response that is kept only because its request may have matched
+	sender     *sender // set until [senders] has decided whether the entry matches, and whose it is
 }
 
 // size estimates the memory of f.
@@ -54,18 +56,19 @@ func (f *found) repeats(other *found) bool {
 		bytes.Equal(f.line, other.line)
 }
 
-// unreadable counts lines that are no entries.
-type unreadable struct{ torn, jsonx, invalid, tooLong int }
+// unreadable counts lines that are no entries, and those that are printed in part.
+type unreadable struct{ torn, jsonx, invalid, shortened int }
 
 func (u *unreadable) add(other unreadable) {
 	u.torn += other.torn
 	u.jsonx += other.jsonx
 	u.invalid += other.invalid
-	u.tooLong += other.tooLong
+	u.shortened += other.shortened
 }
 
 // block is the result of some lines.
 type block struct {
+	ties
 	found      []*found
 	unreadable unreadable
 	err        error
@@ -74,7 +77,10 @@ type block struct {
 // scanner turns pieces into blocks.
 type scanner struct {
 	matcher    *matcher
+	people     []string
 	keepsLines bool
+	// onlyTiesIn selects the text that is worth parsing for its ties. If it is set, no entry is found.
+	onlyTiesIn func(text []byte) bool
 }
 
 var (
@@ -103,12 +109,9 @@ func (s scanner) scan(ctx context.Context, node string, piece audittrail.Opened)
 				return
 			}
 			buffer := buffers.Get().(*[blockSize]byte)
-			text, isTooLong := splitter.next(buffer[:])
+			text, isShortened := splitter.next(buffer[:])
 			parse := func() {
-				b := s.parse(node, text)
-				if isTooLong {
-					b.unreadable.tooLong++
-				}
+				b := s.parse(node, text, isShortened)
 				buffers.Put(buffer)
 				result <- b
 			}
@@ -129,9 +132,10 @@ type splitter struct {
 	err  error
 }
 
-// next returns lines in buffer, or in a larger one if the first line does not fit. It drops a line above maxLine.
-func (s *splitter) next(buffer []byte) (lines []byte, isTooLong bool) {
+// next returns lines in buffer, or in a larger one if the first line does not fit. It shortens that line above maxLine.
+func (s *splitter) next(buffer []byte) (lines []byte, isShortened bool) {
 	var parts [][]byte // of a long line
+	var short shortener
 	for {
 		n := copy(buffer, s.rest)
 		s.rest = s.rest[:0]
@@ -150,18 +154,23 @@ func (s *splitter) next(buffer []byte) (lines []byte, isTooLong bool) {
 			break
 		}
 		parts = append(parts, bytes.Clone(lines))
-		if isTooLong || len(parts)*len(buffer) > maxLine {
-			isTooLong = true
+		if isShortened || len(parts)*len(buffer) > maxLine {
+			isShortened = true
+			for _, part := range parts {
+				short.write(part)
+			}
 			parts = nil
 		}
 	}
-	if isTooLong {
-		_, lines, _ = bytes.Cut(lines, []byte("\n"))
+	if isShortened {
+		end, others, _ := bytes.Cut(lines, []byte("\n"))
+		short.write(end)
+		return slices.Concat(short.kept, []byte("\n"), others), true
 	}
 	if parts != nil {
 		lines = bytes.Join(append(parts, lines), nil)
 	}
-	return lines, isTooLong
+	return lines, false
 }
 
 // parser finds the entries of one block.
@@ -172,17 +181,35 @@ type parser struct {
 	ownsText  bool // the text is not reused, so its lines need no copy
 	entry     entry
 	unmatched map[string]bool // the ids of requests whose responses count only if they match
+	known     map[loginKey]*sender
 }
 
-func (s scanner) parse(node string, text []byte) block {
-	p := parser{scanner: s, node: node, ownsText: len(text) > blockSize, unmatched: map[string]bool{}}
+// loginKey tells the logins of a block apart. Several people can share the entity of a JWT role.
+type loginKey struct{ name, entity, email, username string }
+
+// parse finds the entries of some lines, the first of which may have been shortened.
+func (s scanner) parse(node string, text []byte, isShortened bool) block {
+	if s.onlyTiesIn != nil && !s.onlyTiesIn(text) {
+		return block{}
+	}
+	p := parser{scanner: s, node: node, ownsText: len(text) > blockSize, unmatched: map[string]bool{}, known: map[loginKey]*sender{}}
 	for line := range bytes.Lines(text) {
 		p.parseLine(bytes.TrimSuffix(line, []byte("\n")))
+		if isShortened && p.keepsLines {
+			p.unreadable.shortened = len(p.found)
+		}
+		isShortened = false
 	}
 	return p.block
 }
 
 func (p *parser) parseLine(line []byte) {
+	if p.onlyTiesIn != nil {
+		if p.onlyTiesIn(line) && p.entry.parse(line) {
+			p.noteTies()
+		}
+		return
+	}
 	isEntry := p.entry.parse(line)
 	switch {
 	case isEntry && !p.entry.isTorn():
@@ -196,23 +223,64 @@ func (p *parser) parseLine(line []byte) {
 	}
 }
 
+// noteTies keeps what the parsed entry says about other entries.
+func (p *parser) noteTies() {
+	e := &p.entry
+	if t := e.caller(); t.isLogin() {
+		p.senderOfLogin(t)
+	}
+	if created := e.createdToken(); created != 0 {
+		p.creations = append(p.creations, creation{created, p.sender()})
+	}
+}
+
+func (p *parser) senderOfLogin(t *token) *sender {
+	key := loginKey{t.DisplayName, t.EntityID, t.Metadata.Email, t.Metadata.Username}
+	s := p.known[key]
+	if s == nil {
+		s = senderOf(&p.entry, p.people)
+		p.known[key] = s
+		p.logins = append(p.logins, s)
+	}
+	return s
+}
+
+// sender returns that of the parsed entry.
+func (p *parser) sender() *sender {
+	if t := p.entry.caller(); t.isLogin() {
+		return p.senderOfLogin(t)
+	}
+	return senderOf(&p.entry, p.people)
+}
+
 // add keeps the parsed entry if the merge needs it.
 func (p *parser) add(line []byte) {
 	e := &p.entry
 	matches := p.matcher.matches(e)
+	var by *sender
+	if needsPeople := len(p.people) > 0 || !p.keepsLines; needsPeople {
+		p.noteTies()
+		if matches {
+			by = p.sender()
+		}
+	}
+	if by != nil && len(p.people) > 0 && !by.mayBeWanted() {
+		matches = false
+		by = nil
+	}
 	id := e.Request.ID
 	switch {
 	case p.keepsLines && !matches:
 	case p.keepsLines && p.ownsText:
-		p.found = append(p.found, &found{Request: Request{Time: e.Time}, line: line, matches: true})
+		p.found = append(p.found, &found{Request: Request{Time: e.Time}, line: line, matches: true, sender: by})
 	case p.keepsLines:
-		p.found = append(p.found, &found{Request: Request{Time: e.Time}, line: bytes.Clone(line), matches: true})
+		p.found = append(p.found, &found{Request: Request{Time: e.Time}, line: bytes.Clone(line), matches: true, sender: by})
 	case !matches && !e.isResponse():
 		p.unmatched[id] = true
 	case !matches && p.unmatched[id]:
 		delete(p.unmatched, id)
 	default:
-		p.found = append(p.found, &found{Request: p.request(), id: id, isResponse: e.isResponse(), matches: matches})
+		p.found = append(p.found, &found{Request: p.request(), id: id, isResponse: e.isResponse(), matches: matches, sender: by})
 	}
 }
 

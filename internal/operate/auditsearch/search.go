@@ -24,7 +24,12 @@ type Search struct {
 	Heads      []audittrail.Piece  // pieces that are known to have been written
 	Family     *lineage.Family     // nil: the pieces of all lineages are searched
 	Unreadable error               // why further sources are missing; may be nil
-	KeptSince  time.Time           // older pieces may have expired
+	Absences   []auditfetch.Absence
+	// IsFolder means that nothing knows what has followed the newest piece of the sources.
+	IsFolder bool
+	// NodeName returns the name for a node's address or id.
+	NodeName   func(string) string
+	KeptSince  time.Time // older pieces may have expired
 	Identities []age.Identity
 
 	// Problem reports what makes the result incomplete, such as a damaged piece. The search goes on.
@@ -37,9 +42,9 @@ type Search struct {
 
 // Summary is what a search has seen.
 type Summary struct {
-	Pieces   int                // that were read
-	Problems int                // that were reported
-	Heads    []audittrail.Piece // the newest known piece of each stream
+	Pieces   int       // that were read
+	Problems int       // that were reported
+	End      time.Time // of the newest known piece
 }
 
 // Lines calls each with every entry that matches, in the order of time. A line has the server's bytes, without a newline.
@@ -60,26 +65,20 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 	if s.Unreadable != nil {
 		report.problem(s.Unreadable)
 	}
-	all := listing{report: report, family: s.Family, ownStreams: map[string]bool{}, lineages: map[lineage.ID]bool{}}
-	for _, source := range s.Sources {
-		d := &download{Source: source}
-		defer d.close()
-		all.sources = append(all.sources, d)
-	}
-	for _, head := range s.Heads {
-		all.chains.Expect(head)
-		all.ownStreams[head.Stream] = true
-	}
+	all := s.newListing(report)
+	defer all.close()
 	list, stop := iter.Pull(all.offers(ctx, s.Since))
 	defer stop()
 	m := merge{
-		scanner: scanner{newMatcher(s.Query), keepsLines},
+		scanner: scanner{matcher: newMatcher(s.Query), people: s.People, keepsLines: keepsLines},
 		loader:  loader{list: list, query: s.Query, identities: s.Identities, report: report},
+		senders: newSenders(s.People, s.newHistory(), report),
 		order:   order{emit: emit, waiting: map[string]place{}},
 		report:  report,
 
 		betweenPieces: s.BetweenPieces,
 	}
+	m.senders.findEntities(ctx, s.Query)
 	err := m.run(ctx)
 	m.loader.reportOtherKeys()
 	if err != nil {
@@ -89,20 +88,9 @@ func (s Search) run(ctx context.Context, keepsLines bool, emit func(*found) erro
 		_, more = list()
 	}
 	all.reportLineages()
-	for _, gap := range all.chains.Missing(s.Since, s.Until) {
-		s.reportGap(report, gap)
-	}
-	return Summary{Pieces: m.pieces, Problems: report.problems, Heads: all.chains.Heads()}, ctx.Err()
-}
-
-func (s Search) reportGap(report *reporter, gap audittrail.Gap) {
-	hasExpired := gap.LastTime.Before(s.KeptSince)
-	switch {
-	case !hasExpired:
-		report.problem(fmt.Errorf("%s", gap))
-	case !s.Since.IsZero() || !gap.After.IsZero():
-		report.warn(gap.String() + ", and older than keep_audit_for")
-	}
+	m.senders.reportUntied()
+	end := s.reportMissing(report, &all.chains)
+	return Summary{Pieces: m.pieces, Problems: report.problems, End: end}, ctx.Err()
 }
 
 // reporter counts the problems.
@@ -129,6 +117,7 @@ type cursor struct {
 type merge struct {
 	scanner scanner
 	loader  loader
+	senders *senders
 	order   order
 	report  *reporter
 	open    []*cursor // each has an entry
@@ -156,7 +145,7 @@ func (m *merge) run(ctx context.Context) error {
 			err = m.order.add(oldest.found[0])
 			oldest.found[0] = nil
 			oldest.found = oldest.found[1:]
-			m.fill(oldest)
+			m.fill(ctx, oldest)
 		default:
 			return m.order.finish()
 		}
@@ -182,11 +171,11 @@ func (m *merge) openNext(ctx context.Context) {
 	m.pieces++
 	c := &cursor{name: piece.Name(), blocks: m.scanner.scan(ctx, piece.Node, opened)}
 	m.open = append(m.open, c)
-	m.fill(c)
+	m.fill(ctx, c)
 }
 
 // fill waits for the next entry of a piece, or closes the piece.
-func (m *merge) fill(c *cursor) {
+func (m *merge) fill(ctx context.Context, c *cursor) {
 	for len(c.found) == 0 {
 		result, more := <-c.blocks
 		if !more {
@@ -198,6 +187,7 @@ func (m *merge) fill(c *cursor) {
 		if b.err != nil {
 			m.report.problem(fmt.Errorf("%s: cannot decompress the rest of it: %w", c.name, b.err))
 		}
+		m.senders.identify(ctx, b)
 		c.found = b.found
 		c.unreadable.add(b.unreadable)
 	}
@@ -214,8 +204,8 @@ func (m *merge) reportUnreadable(c *cursor) {
 	if n := c.unreadable.invalid; n > 0 {
 		m.report.problem(hints.With(fmt.Errorf("%s has %s", c.name, page.Plural(n, "line that is no entry", "lines that are no entries")), byHand))
 	}
-	if n := c.unreadable.tooLong; n > 0 {
-		err := fmt.Errorf("%s has %s of more than %d MiB, which cannot be searched", c.name, page.Plural(n, "entry", "entries"), maxLine>>20)
-		m.report.problem(hints.With(err, byHand))
+	if n := c.unreadable.shortened; n > 0 {
+		m.report.warn(fmt.Sprintf("%s has %s of more than %d MiB, whose long values are left out. For those, %s", c.name,
+			page.Plural(n, "entry", "entries"), maxLine>>20, byHand))
 	}
 }

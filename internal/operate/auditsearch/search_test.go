@@ -101,6 +101,7 @@ func newTrail(t testing.TB) *trail {
 		Sources: []auditfetch.Source{tr.store}, Identities: []age.Identity{tr.identity},
 		Problem:       func(err error) { tr.problems = append(tr.problems, hints.Render(err)) },
 		Warn:          func(text string) { tr.warnings = append(tr.warnings, text) },
+		NodeName:      func(name string) string { return name },
 		BetweenPieces: func() error { return nil },
 	}
 	return tr
@@ -317,7 +318,7 @@ func TestLinesThatCannotBeSearchedAreReported(t *testing.T) {
 	tr.Paths = []string{"a", "c"}
 	tr.expect("a c")
 	expectReports(t, tr.warnings, "1 incomplete entry")
-	expectReports(t, tr.problems, "jsonx", "1 line that is no entry", "1 entry of more than")
+	expectReports(t, tr.problems, "jsonx", "2 lines that are no entries")
 }
 
 func TestErrorOfTheOutputEndsTheSearch(t *testing.T) {
@@ -360,9 +361,9 @@ func FuzzLines(f *testing.F) {
 	f.Add(`{"time":"2027-01-31T12:00:00Z","type":"response","request":{"mount_point":"n/kv/","path":"kv/data/x","namespace":{"path":"n/"}},"response":{"data":{"error":1}}}`, "+/x")
 	f.Fuzz(func(t *testing.T, text, word string) {
 		for _, q := range []Query{{Paths: []string{word}}, {People: []string{word}}} {
-			scanner{matcher: newMatcher(q)}.parse("node", []byte(text))
+			scanner{matcher: newMatcher(q), people: q.People}.parse("node", []byte(text), false)
 		}
-		for _, found := range (scanner{newMatcher(Query{}), true}).parse("node", []byte(text)).found {
+		for _, found := range (scanner{matcher: newMatcher(Query{}), keepsLines: true}).parse("node", []byte(text), false).found {
 			if !json.Valid(found.line) {
 				t.Errorf("took %q for an entry", found.line)
 			}

@@ -132,7 +132,8 @@ func (l auditedLab) losePower() {
 	l.types("imagebuild snapshot fetch try")
 	l.client.requireAnswers()
 	l.types("imagebuild lab kill try --yes")
-	l.types("imagebuild audit try --path secret/first --operation read", "owner", "secret/data/first")
+	l.types("imagebuild audit try --path secret/first --operation read 2>&1 || echo exit status $?",
+		"owner", "secret/data/first", "cannot be asked", "exit status 1")
 	l.prometheus.Await(l.t, noActiveNode, 2*time.Minute)
 	l.resume()
 }

@@ -31,6 +31,15 @@ func (r *Report) describeAudit() string {
 	if len(a.LostOn) > 0 {
 		parts = append(parts, "ENTRIES WERE LOST on "+strings.Join(a.LostOn, ", "))
 	}
+	for _, machine := range a.Lost {
+		parts = append(parts, "the "+machine.Entries()+" may be LOST with "+machine.Node)
+	}
+	if len(a.Unasked) > 0 {
+		parts = append(parts, "lacks the latest entries of "+strings.Join(a.Unasked, ", "))
+	}
+	if a.Unlisted {
+		parts = append(parts, "NOT CHECKED for gaps")
+	}
 	if len(a.Missing) > 0 {
 		parts = append(parts, page.Plural(len(a.Missing), "GAP", "GAPS"))
 	}
