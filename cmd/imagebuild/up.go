@@ -111,18 +111,24 @@ func (f *upFlags) run(c *cobra.Command, out io.Writer) error {
 	if outcome.Waits {
 		return &verdictError{exitWaitsForPeople, errors.New("the cluster is not complete until this is done")}
 	}
-	return nil
+	return outcome.Unfinished
 }
 
 // approvalOf asks for yes, or for the name of a cluster unless that is empty.
 func approvalOf(c *cobra.Command, r *clusterdir.Run, cluster string) reconcile.Approval {
-	return reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: func(plan commandline.Plan) error {
+	confirm := func(plan commandline.Plan) error {
 		resume := r.Progress.Pause()
 		defer resume()
 		plan.Record = c.ErrOrStderr()
 		plan.Cluster = cluster
 		return commandline.ConfirmPlan(c, plan)
-	}}
+	}
+	choose := func(question string, answers ...string) (string, error) {
+		resume := r.Progress.Pause()
+		defer resume()
+		return commandline.Choose(c, question, answers...)
+	}
+	return reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: confirm, Choose: choose}
 }
 
 // verdictOfDryRun passes any other error on.
@@ -135,7 +141,7 @@ func verdictOfDryRun(r *clusterdir.Run, err error) error {
 
 func describeOutcome(ctx context.Context, r *clusterdir.Run, o reconcile.Outcome, took time.Duration) string {
 	var b strings.Builder
-	if o.Steps == 0 && !o.Waits {
+	if o.Steps == 0 && !o.Waits && o.Unfinished == nil {
 		b.WriteString("There is nothing to do.\n")
 	} else {
 		fmt.Fprintf(&b, "\nThis run took %s.%s\n", took.Round(time.Second), commitReminder(ctx, r.Dir))
@@ -166,7 +172,7 @@ func commitReminder(ctx context.Context, dir clusterdir.Directory) string {
 	if worktree.IsCommitted(ctx, dir) {
 		return ""
 	}
-	return fmt.Sprintf(" Commit %s, so that the others have its state.", dir)
+	return dir.CommitAdvice(fmt.Sprintf(" Commit %s, so that the others have its state.", dir))
 }
 
 func writeTasks(b *strings.Builder, heading string, tasks []clusterdir.Task) {

@@ -24,7 +24,7 @@ func (d Directory) IsCopy() bool {
 	return err == nil || errors.Is(err, fs.ErrPermission)
 }
 
-// BecomeCopy makes the directory forget the original's machines. records are the names of the platform's files about them.
+// BecomeCopy makes the directory forget the original's machines. records are the paths of the platform's files about them.
 func (d Directory) BecomeCopy(records ...string) error {
 	original, err := d.Record()
 	if err != nil {
@@ -33,8 +33,8 @@ func (d Directory) BecomeCopy(records ...string) error {
 	if err := os.MkdirAll(d.Path(CopyDir), 0o755); err != nil {
 		return err
 	}
-	for _, name := range records {
-		err := os.Rename(d.Path(name), d.Path(CopyDir+"/"+filepath.Base(name)))
+	for _, path := range records {
+		err := os.Rename(path, d.Path(CopyDir+"/"+filepath.Base(path)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

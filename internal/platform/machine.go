@@ -29,6 +29,9 @@ type Machine struct {
 	ForRestore bool
 	// Surplus means that the directory no longer describes it.
 	Surplus bool
+	// Elsewhere means that a restore needs neither its hardware nor its MAC address, and that the platform cannot say whether
+	// it exists. It may be lost, or serve the original of a copy.
+	Elsewhere bool
 	// Dismissed means that its [Group] no longer counts it, although its disk exists. The cluster may still need it.
 	Dismissed bool
 	// Conflicts marks a surplus machine that has never started, and whose name or MAC address a new machine needs.

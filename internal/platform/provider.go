@@ -23,6 +23,21 @@ type LaunchReporter interface {
 	LaunchFailure(context.Context, *clusterdir.Run) string
 }
 
+// Remover is a [Provider] that leaves the destruction of machines to a person.
+type Remover interface {
+	// RemovalTasks returns one task for each removed machine that is not known to be gone. It asks only the directory.
+	RemovalTasks(*clusterdir.Run) ([]clusterdir.Task, error)
+}
+
+// RemovalTasks is [Remover.RemovalTasks] for any provider.
+func RemovalTasks(r *clusterdir.Run) ([]clusterdir.Task, error) {
+	remover, leavesToPerson := r.Provider.(Remover)
+	if !leavesToPerson {
+		return nil, nil
+	}
+	return remover.RemovalTasks(r)
+}
+
 // Listing is a platform at one moment.
 type Listing struct {
 	// Machines are those that exist, and those that the directory asks for. A restore starts the first one.
@@ -32,6 +47,10 @@ type Listing struct {
 	Group *Group
 	// File is the path of the file that describes the machines.
 	File string
+	// HasRecords means that the platform has records of the cluster's machines, so that those which it does not list are gone.
+	HasRecords bool
+	// Records are the paths of the directory's files about those machines, which a copy for tests puts aside.
+	Records []string
 	// HadCluster means that the platform's own records show that the cluster was initialised.
 	HadCluster bool
 	// TornDown means that the platform's own records show a finished teardown, and no machine since.

@@ -29,6 +29,7 @@ const (
 	kindRenew     Kind = "renew"
 	kindBackup    Kind = "backup"
 	kindKeepImage Kind = "keep image"
+	kindCopy      Kind = "copy"
 
 	kindAccess       Kind = "access"
 	kindPublish      Kind = "publish"
@@ -56,7 +57,7 @@ func (k Kind) privilege() privilege {
 	switch k {
 	case kindWait, kindShares:
 		return readOnly
-	case kindPowerOn, kindBake, kindRenew, kindBackup, kindKeepImage:
+	case kindPowerOn, kindBake, kindRenew, kindBackup, kindKeepImage, kindCopy:
 		return maintenance
 	}
 	return apply

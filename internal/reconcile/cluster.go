@@ -6,7 +6,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Cluster is what the [Guard] asks of the nodes. Tests have a model of it.
@@ -24,17 +23,7 @@ type LiveCluster struct{ *clusterdir.Run }
 
 // Ask implements [Cluster].
 func (LiveCluster) Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
-	nodes, err := v.Session.Nodes(address)
-	if err != nil {
-		return clusterdir.Node{}, err
-	}
-	defer v.Session.Close()
-	status, err := nodeclient.Status(ctx, nodes[0])
-	n := clusterdir.Node{Node: nodes[0], Name: address, Err: err}
-	if err == nil {
-		n.Status = &status
-	}
-	return n, nil
+	return v.Ask(ctx, address)
 }
 
 // SaveBackups implements [Cluster].

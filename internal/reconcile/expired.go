@@ -25,7 +25,7 @@ func (u *up) planOverdue(ctx context.Context, v clusterdir.View, beginsRestore b
 	expired := u.untriedExpired(v)
 	switch {
 	case renewal.IsOverdue:
-		return u.planAlone(v, renewal.Steps, commitWarning)
+		return u.planAlone(v, renewal.Steps, commitWarning(u.Dir)...)
 	case beginsRestore:
 		return nil, nil
 	case len(expired) > 0:

@@ -50,7 +50,7 @@ func (u *up) planExpiredLogins(ctx context.Context, v clusterdir.View, warnings 
 	}
 	if len(renewals) > 0 {
 		u.renewedHolders = true
-		return u.planAlone(v, renewals, commitWarning)
+		return u.planAlone(v, renewals, commitWarning(u.Dir)...)
 	}
 	if u.renewedHolders {
 		handOver := clusterdir.Task{Text: "The key holders need the renewed " + string(u.Dir) + ", because they must approve a root token."}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
@@ -129,9 +128,6 @@ func (u *up) historyWith(ctx context.Context, now version) (revision.History, er
 
 // recordUnchanged completes the records of a directory that describes what runs.
 func (u *up) recordUnchanged(ctx context.Context, p *plan) error {
-	if p.stale != nil {
-		u.Say("warning: " + hints.Render(p.stale))
-	}
 	if u.DryRun || u.lease == nil {
 		return nil
 	}
@@ -147,7 +143,7 @@ func (u *up) recordUnchanged(ctx context.Context, p *plan) error {
 			r.Restore = clusterdir.Restore{}
 		}
 	})
-	if err != nil || p.stale != nil {
+	if err != nil {
 		return err
 	}
 	u.reportNewRecipients(p.observation)

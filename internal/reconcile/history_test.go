@@ -70,7 +70,11 @@ func (s *team) run(u *up, kind Kind, step func(context.Context) error) error {
 			return err
 		}
 	}
-	return u.recordUnchanged(s.Context(), u.plan(s.observe(u)))
+	last := u.plan(s.observe(u))
+	if last.blocked != nil {
+		return last.blocked
+	}
+	return u.recordUnchanged(s.Context(), last)
 }
 
 func (s *team) reload(u *up, content string) error { return s.reloadOn(u, content, len(s.view.Nodes)) }
@@ -153,7 +157,7 @@ func TestCopyThatContainsAChangeNeedsNoRecordOfIt(t *testing.T) {
 func TestCopyThatHasMissedTheRemovalOfAPersonIsRefused(t *testing.T) {
 	withTeam(t, func(s *team) {
 		s.removeCarol()
-		must.NoError(s, s.run(s.bob, "", nil))
+		requireError(s.T, s.run(s.bob, "", nil), "is outdated")
 		requireError(s.T, s.reload(s.bob, firstVersion), "+ readers/carol.pub")
 		s.lockWithEarlierRelease()
 		requireError(s.T, s.reload(s.bob, firstVersion), "is outdated")

@@ -160,7 +160,7 @@ func (u *up) runLockOut(ctx context.Context, sendsCAs bool) error {
 	}
 	if failure != nil {
 		u.lockOutFailure = hints.With(fmt.Errorf("the cluster may still trust earlier keys: %w", failure),
-			"commit the directory; when you have fixed the cause, run "+u.Dir.Command("up"))
+			u.Dir.CommitAdvice("commit the directory; ")+"when you have fixed the cause, run "+u.Dir.Command("up"))
 		u.Say("warning: " + hints.Render(u.lockOutFailure))
 	}
 	return nil

@@ -26,6 +26,10 @@ type MachinePlan struct {
 	// Remove destroys the surplus machines, and ends with whatever must wait for that or for the first start.
 	Remove []Action
 
+	// Copy takes the place of all other parts if a restore may be a practice. Original then names the machines that may exist.
+	Copy     []Action
+	Original []string
+
 	Guard *Guard
 	// Group is nil if an inventory names each machine.
 	Group *platform.Group

@@ -109,16 +109,15 @@ func (p *machinePlanner) blockUnknownMembers() {
 	}
 }
 
-// checkAllAreNamed makes the admin name each machine that a restore destroys, unless it is gone or was deleted from the directory.
-func (p *machinePlanner) checkAllAreNamed(earlier []platform.Machine) error {
-	unnamed := platform.Select(earlier, func(m platform.Machine) bool { return m.Power != platform.Absent && !m.Surplus && !p.isNamed(m) })
+// checkAllAreNamed makes the admin name each machine that a restore gives up, and that may still exist.
+func (p *machinePlanner) checkAllAreNamed(existing []platform.Machine) error {
+	unnamed := platform.Select(existing, func(m platform.Machine) bool { return !p.isNamed(m) })
 	if len(unnamed) == 0 {
 		return nil
 	}
-	var flags []string
-	for _, m := range unnamed {
-		flags = append(flags, "--replace-machine", m.Name)
+	hint := "bring the cluster back with " + p.Dir.Command("up") + "; if that data is lost, add " + hints.Quote(replaceFlags(unnamed)...)
+	if !p.Dir.IsCopy() {
+		hint += "; to practise while the cluster is in use, name no machine, and see imagebuild help copy"
 	}
-	return hints.With(fmt.Errorf("%s may still exist, and may hold newer data than the backup", listMachines(unnamed)),
-		"bring the cluster back with "+p.Dir.Command("up")+"; if that data is lost, add "+hints.Quote(flags...))
+	return hints.With(fmt.Errorf("%s may still exist, and may hold newer data than the backup", listMachines(unnamed)), hint)
 }

@@ -12,13 +12,21 @@ import (
 // planRestore starts only the first machine. No earlier one may keep its disk, because the old members would form a second
 // cluster with the same id as soon as they were switched on.
 func (p *machinePlanner) planRestore() error {
+	first := p.listing.Machines[0]
+	earlier := platform.Select(p.listing.Machines[1:], func(m platform.Machine) bool { return m.MayHaveData })
+	replacesFirst := first.MayHaveData && !p.continuesRestore(first)
+	if replacesFirst {
+		earlier = slices.Insert(earlier, 0, first)
+	}
+	existing := p.mayStillExist(earlier)
+	if p.mayBeCopy(existing) {
+		p.planCopy(existing)
+		return nil
+	}
 	if p.isGroup() {
 		p.prepareGroup()
 	}
-	first := p.listing.Machines[0]
-	earlier := platform.Select(p.listing.Machines[1:], func(m platform.Machine) bool { return m.MayHaveData })
-	if first.MayHaveData && !p.continuesRestore(first) {
-		earlier = slices.Insert(earlier, 0, first)
+	if replacesFirst {
 		first.Stage = platform.Missing
 		p.toAdd = append(p.toAdd, first)
 	} else {
@@ -27,7 +35,7 @@ func (p *machinePlanner) planRestore() error {
 	for _, m := range earlier {
 		p.plan.Add = append(p.plan.Add, p.destroy(m, platform.Restore))
 	}
-	return p.checkAllAreNamed(earlier)
+	return p.checkAllAreNamed(existing)
 }
 
 // continuesRestore reports whether a machine is that of this restore. The same command line must not destroy it again.

@@ -93,6 +93,9 @@ func checkNames(r *clusterdir.Run, v clusterdir.View) error {
 	if err := nodeclient.RefuseTooOld(clusterdir.Statuses(v.Nodes)); err != nil {
 		return err
 	}
+	if err := r.Dir.CheckNotOriginal(v); err != nil {
+		return err
+	}
 	name := r.Provider.Cluster().Name
 	for _, n := range v.Select(clusterdir.Node.Answers) {
 		if other := n.Status.Cluster; other != "" && other != name {

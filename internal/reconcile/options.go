@@ -40,6 +40,10 @@ func (p *planner) usedOptions() optionSet {
 // use notes that options are used up. The work that follows gets a run without them.
 func (u *up) use(options optionSet) {
 	u.used |= options
-	u.Run = u.With(u.used.removedFrom(u.Options))
+	u.setOptions(u.used.removedFrom(u.Options))
+}
+
+func (u *up) setOptions(o clusterdir.Options) {
+	u.Run = u.With(o)
 	u.unsealer.run = u.Run
 }

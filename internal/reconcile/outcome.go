@@ -2,14 +2,17 @@ package reconcile
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // outcome describes the end of a run. pending may be nil.
@@ -37,8 +40,17 @@ func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome,
 		o.Tasks = append(o.Tasks, clusterdir.Task{Commands: []string{u.Dir.Command("up")},
 			Text: "Store nothing in the cluster until enough holders have proven that they can decrypt their key shares. Then run this command again."})
 	}
+	removals, err := platform.RemovalTasks(u.Run)
+	if err != nil {
+		return o, err
+	}
+	o.Waits = o.Waits || len(removals) > 0
+	if u.unfinished != nil {
+		o.Unfinished = hints.With(fmt.Errorf("the cluster may not be as %s describes it: %w", u.Dir, u.unfinished),
+			"when you have fixed the cause, run "+u.Dir.Command("up"))
+	}
 	state, err := backups.GetState(ctx, u.Run, v)
-	o.Tasks = slices.Concat(o.Tasks, u.contradictions.Tasks(u.Dir), keys.Tasks(u.Run, v), listenerTasks(v), rootTokenTasks(v), v.ZoneTasks(u.Dir), state.Tasks)
+	o.Tasks = slices.Concat(o.Tasks, removals, u.contradictions.Tasks(u.Dir), keys.Tasks(u.Run, v), listenerTasks(v), rootTokenTasks(v), v.ZoneTasks(u.Dir), state.Tasks)
 	o.Tasks = v.WithGitTasks(o.Tasks, worktree.Tasks(ctx, u.Dir))
 	return o, err
 }

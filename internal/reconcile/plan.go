@@ -35,7 +35,11 @@ type plan struct {
 	createsAll bool
 	// isOverdue means that the plan only renews what has expired, and has compared nothing else.
 	isOverdue bool
-	stepsDone int // by the earlier plans of this run
+	// original are the machines that may exist, if the plan makes the directory a copy for tests.
+	original []string
+	// unfinished says what is due, or may be, although the plan has no action for it. It may be nil.
+	unfinished error
+	stepsDone  int // by the earlier plans of this run
 }
 
 func (p *plan) privilege() privilege {

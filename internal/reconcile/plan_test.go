@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -87,6 +88,13 @@ var events = map[string]func(*up, *planner){
 		f.restore = named("Restore")
 		f.isRestore = true
 	},
+	"copy": func(_ *up, f *planner) { f.machines.Copy = actions(kindCopy, named("Copy")...) },
+	"keys": func(_ *up, f *planner) {
+		f.keys = named("Replace")
+		f.replacesKeys = true
+	},
+	"doubt":    func(_ *up, f *planner) { f.due.Doubts = []error{errors.New("permission denied")} },
+	"not-kept": func(_ *up, f *planner) { f.notKept = errors.New("no space") },
 	"cloud": func(_ *up, f *planner) {
 		f.machines.Group = &platform.Group{}
 	},
@@ -94,29 +102,34 @@ var events = map[string]func(*up, *planner){
 
 func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 	for situation, want := range map[string]string{
-		"":                      "",
-		"new image grow":        "Bake Install Wait Sign Rehearse Wait",
-		"config":                "Reload",
-		"config shrink":         "Take Remove Reload",
-		"failing config shrink": "Reload Wait Take Remove",
-		"config grow":           "Bake Reload Install Wait",
-		"image":                 "Bake Take Upgrade",
-		"image config shrink":   "Bake Take Remove Upgrade Reload",
-		"cloud config":          "Bake Take Replace",
-		"failing":               "Wait",
-		"failing image":         "Bake Take Upgrade",
-		"off image":             "Switch Wait",
-		"off unrecorded":        "Switch Wait",
-		"off blocked":           "Switch Wait blocked",
-		"silent grow":           "Wait",
-		"silent grow restore":   "Bake Install Restore",
-		"restore blocked":       "blocked",
-		"new grow blocked":      "blocked",
-		"stale":                 "",
-		"recovered":             "blocked",
-		"stale image":           "blocked",
-		"stale shrink":          "blocked",
-		"sealed stale config":   "Wait blocked",
+		"":                                 "",
+		"new image grow":                   "Bake Install Wait Sign Rehearse Wait",
+		"config":                           "Reload",
+		"config shrink":                    "Take Remove Reload",
+		"failing config shrink":            "Reload Wait Take Remove",
+		"config grow":                      "Bake Reload Install Wait",
+		"image":                            "Bake Take Upgrade",
+		"image config shrink":              "Bake Take Remove Upgrade Reload",
+		"cloud config":                     "Bake Take Replace",
+		"failing":                          "Wait",
+		"failing image":                    "Bake Take Upgrade",
+		"off image":                        "Switch Wait",
+		"off unrecorded":                   "Switch Wait",
+		"off blocked":                      "Switch Wait blocked",
+		"silent grow":                      "Wait",
+		"silent grow restore":              "Bake Install Restore",
+		"restore blocked":                  "blocked",
+		"new grow blocked":                 "blocked",
+		"stale":                            "blocked",
+		"stale overdue":                    "Copy blocked",
+		"silent restore copy keys":         "Copy",
+		"silent restore copy keys blocked": "blocked",
+		"doubt":                            "unfinished",
+		"not-kept":                         "unfinished",
+		"recovered":                        "blocked",
+		"stale image":                      "blocked",
+		"stale shrink":                     "blocked",
+		"sealed stale config":              "Wait blocked",
 
 		"unlisted":             "Wait",
 		"blocked overdue":      "Copy blocked",
@@ -183,8 +196,22 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		if p.blocked != nil {
 			verbs = append(verbs, "blocked")
 		}
+		if p.unfinished != nil {
+			verbs = append(verbs, "unfinished")
+		}
 		if got := strings.Join(verbs, " "); got != want {
 			t.Errorf("%q: the plan is %q instead of %q", situation, got, want)
+		}
+	}
+}
+
+func TestOnlyAPersonsAnswerMakesARestoreReal(t *testing.T) {
+	for answer, want := range map[string]int{"": 0, answerCopy: 0, answerLost: 2} {
+		u := newUp(t, "alice")
+		u.Choose = func(_ string, answers ...string) (string, error) { return cmp.Or(answer, answers[0]), nil }
+		isLost := must.Get(u.askWhetherLost(&plan{original: []string{"a", "b"}}))
+		if len(u.Options.Replace) != want || isLost != (want > 0) {
+			t.Errorf("after the answer %q, the lost machines are %q", answer, u.Options.Replace)
 		}
 	}
 }

@@ -55,6 +55,8 @@ func (p *planner) plan() *plan {
 	blocked := errors.Join(p.losesShares, p.machines.Blocked, p.checkNodes())
 	torn := p.view.Tear().CheckStop()
 	switch {
+	case len(p.machines.Copy) > 0:
+		return p.planCopyOnly(blocked)
 	case p.replacesKeys && cmp.Or(p.stale, p.losesShares, torn) == nil:
 		return p.planIn(replacingKeys, nil)
 	case len(p.restore) > 0 && blocked != nil:
@@ -72,7 +74,18 @@ func (p *planner) plan() *plan {
 	if change.privilege() == apply && p.stale != nil {
 		return p.planIn(reviving, p.stale)
 	}
+	change.blocked = p.stale // It has kept the work on keys out of the plan.
+	change.unfinished = errors.Join(p.notKept, errors.Join(p.due.Doubts...))
 	return change
+}
+
+// planCopyOnly precedes every other step of a restore, because each of them depends on the decision.
+func (p *planner) planCopyOnly(blocked error) *plan {
+	if blocked != nil {
+		return &plan{observation: p.observation, blocked: blocked}
+	}
+	return &plan{observation: p.observation, actions: p.machines.Copy, original: p.machines.Original, guard: p.machines.Guard,
+		warnings: p.machines.Warnings, stepsDone: len(p.earlier.done)}
 }
 
 func (p *planner) planIn(m mode, blocked error) *plan {

@@ -25,6 +25,8 @@ type parts struct {
 	reverts bool
 	// losesShares says why a change of the people must wait. It may be nil.
 	losesShares error
+	// notKept says that this run has failed to keep the image. It may be nil.
+	notKept error
 }
 
 // planParts asks the platform and the stores, which the comparison does not. It fails if the plan needs a part of the
@@ -55,12 +57,25 @@ func (p *planner) planParts(ctx context.Context) (err error) {
 		p.due.OtherConfig = nil // The next plan deals with node.hcl.
 		return nil
 	}
-	if p.IsAdmin() && !p.earlier.triedToKeepImage {
-		p.keeping, err = bake.PlanKeeping(ctx, p.Run, p.view, p.image)
-	}
+	err = p.planKeeping(ctx)
 	if err := cmp.Or(err, p.due.Failed.Config); err != nil || p.isMoving() {
 		return err
 	}
 	p.backups, err = backups.Plan(ctx, p.Run, p.view)
+	return err
+}
+
+// planKeeping tries once in a run, so that a failure holds up no repair.
+func (p *planner) planKeeping(ctx context.Context) error {
+	if !p.IsAdmin() {
+		return nil
+	}
+	steps, err := bake.PlanKeeping(ctx, p.Run, p.view, p.image)
+	switch {
+	case !p.earlier.triedToKeepImage:
+		p.keeping = steps
+	case len(steps) > 0 && !p.Options.NoBackup:
+		p.notKept = errors.New("the image was not kept for repairs and restores")
+	}
 	return err
 }

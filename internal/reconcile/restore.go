@@ -3,7 +3,9 @@ package reconcile
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -27,6 +29,39 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 	}
 	u.use(machineOptions)
 	return nil, err
+}
+
+// The answers to the question whether a restore is a real one.
+const (
+	answerCopy = "copy"
+	answerLost = "lost"
+)
+
+// askWhetherLost names the original's machines, as --replace-machine would, if a person says that they are lost.
+func (u *up) askWhetherLost(p *plan) (bool, error) {
+	if len(p.original) == 0 || u.Choose == nil || !u.IsAdmin() {
+		return false, nil
+	}
+	answer, err := u.Choose(fmt.Sprintf("Nothing shows that %s are gone. What is this restore?\n"+
+		"  %s  A copy for tests, which leaves those machines alone, and reaches none of the cluster's databases.\n"+
+		"  %s  The real cluster, because those machines are lost. It gives them up, and revokes leases in its databases.",
+		strings.Join(p.original, ", "), answerCopy, answerLost), answerCopy, answerLost)
+	if answer != answerLost {
+		return false, err
+	}
+	options := u.Options
+	options.Replace = p.original
+	u.setOptions(options)
+	return true, nil
+}
+
+// beginRestore waits for the plan that restores, because later runs take the record for the decision that the restore is real.
+func (u *up) beginRestore(p *plan) error {
+	if u.hasBegunRestore || !p.has(kindRestore) {
+		return nil
+	}
+	u.hasBegunRestore = true
+	return backups.BeginRestore(u.Run, p.view)
 }
 
 // finishesRestore reports whether one node still has the node.hcl with which it was started for a restore.

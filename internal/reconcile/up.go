@@ -22,6 +22,8 @@ type Approval struct {
 	DryRun bool
 	// Confirm shows a plan, and returns nil if it may be carried out.
 	Confirm func(commandline.Plan) error
+	// Choose returns a person's answer, or else the first one, which does no harm. It may be nil.
+	Choose func(question string, answers ...string) (string, error)
 }
 
 // Outcome is what a run has last seen.
@@ -31,6 +33,8 @@ type Outcome struct {
 	Tasks []clusterdir.Task
 	// Waits means that the cluster is not complete until the tasks are done.
 	Waits bool
+	// Unfinished says what is still due, or could not be checked, although no step is left to try. It may be nil.
+	Unfinished error
 }
 
 // up is one run. It has an [observer] look and a [planner] decide, and carries the plans out. Only it writes anything.
@@ -67,11 +71,15 @@ type runState struct {
 	renewedHolders bool
 	// lockOutFailure ends the run after its other steps.
 	lockOutFailure error
+	// unfinished is that of the last plan, if it had nothing to do.
+	unfinished error
+	// hasBegunRestore means that this run has recorded the beginning of its restore.
+	hasBegunRestore bool
 }
 
 // maxRounds is enough to renew what has expired, to replace keys, to revive a cluster, to change it, to tidy up after a first
 // start, and to look again.
-const maxRounds = 13
+const maxRounds = 15
 
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
@@ -135,11 +143,24 @@ func (u *up) rounds(ctx context.Context) error {
 		if len(p.actions) == 0 && p.blocked != nil {
 			return p.blocked
 		}
+		failedOnce := p.unfinished != nil && u.unfinished == nil
+		if len(p.actions) == 0 && failedOnce { // A check may have met an election, or a login that had just ended.
+			u.unfinished = p.unfinished
+			continue
+		}
 		if len(p.actions) == 0 {
+			u.unfinished = p.unfinished
 			if err := u.updateDerivedFiles(p); err != nil {
 				return err
 			}
 			return u.recordUnchanged(ctx, p)
+		}
+		isLost, err := u.askWhetherLost(p)
+		if err != nil {
+			return err
+		}
+		if isLost {
+			continue
 		}
 		repeatsChange := p.privilege() > readOnly && slices.Equal(p.titles(), previous)
 		if repeatsChange {
@@ -202,7 +223,7 @@ func (u *up) nextPlan(ctx context.Context) (*plan, error) {
 
 // keepFindings keeps what a plan has found out, whether or not it is carried out.
 func (u *up) keepFindings(p *plan) error {
-	if p.isOverdue {
+	if p.isOverdue || p.has(kindCopy) {
 		return nil
 	}
 	u.Image = p.image
@@ -335,10 +356,8 @@ func (u *up) doWatched(ctx context.Context, p *plan, i int) error {
 func (u *up) do(ctx context.Context, p *plan, i int) error {
 	kind := p.actions[i].Kind
 	if kind.privilege() == apply {
-		if isFirst := !u.hasApplied; isFirst && u.Options.Restore != "" {
-			if err := backups.BeginRestore(u.Run, p.view); err != nil {
-				return err
-			}
+		if err := u.beginRestore(p); err != nil {
+			return err
 		}
 		u.hasApplied = true
 	}

@@ -10,18 +10,27 @@ import (
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
-const commitWarning = "Commit the directory afterwards, because everybody else needs it to reach the nodes."
+// commitWarning is empty for a copy.
+func commitWarning(dir clusterdir.Directory) []string {
+	if dir.IsCopy() {
+		return nil
+	}
+	return []string{"Commit the directory afterwards, because everybody else needs it to reach the nodes."}
+}
 
 // warnings returns what the admin should know before agreeing to the actions.
 func (p *planner) warnings(all []Action) []string {
 	warnings := slices.Clone(p.machines.Warnings)
 	switch {
 	case p.mode == replacingKeys:
-		return []string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change. " + commitWarning}
+		return append([]string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change."}, commitWarning(p.Dir)...)
 	case p.mode == relocating:
 		warnings = append(warnings, p.relocationWarnings()...)
 	case p.mode == restoring:
 		warnings = append(warnings, "When the restored node serves, up asks again before it starts the other machines.")
+		if p.Dir.IsCopy() {
+			warnings = append(warnings, p.Dir.CopyTask().Text)
+		}
 	case p.mode == reviving && p.isDown():
 		warnings = append(warnings, "No node serves. If the directory has changes, up asks again when the cluster is back.")
 	case p.mode == changing && p.startsNothing():

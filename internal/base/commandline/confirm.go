@@ -49,12 +49,10 @@ func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
 func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error)) error {
 	asks := !Agreed(c)
 	screen := c.ErrOrStderr()
-	if asks && !isTerminal(screen) {
-		// A question in a log file would look like a command that hangs.
-		if tty, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
-			defer tty.Close()
-			screen = tty
-		}
+	if asks {
+		var closeScreen func()
+		screen, closeScreen = screenOf(c)
+		defer closeScreen()
 	}
 	if isTerminal(plan.Record) {
 		screen = plan.Record
@@ -73,6 +71,16 @@ func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error
 		fmt.Fprint(plan.Record, plan.withNames(c))
 	}
 	return nil
+}
+
+// screenOf returns where a person sees a question. One in a log file would look like a command that hangs.
+func screenOf(c *cobra.Command) (screen io.Writer, closeScreen func()) {
+	if !isTerminal(c.ErrOrStderr()) {
+		if tty, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+			return tty, func() { tty.Close() }
+		}
+	}
+	return c.ErrOrStderr(), func() {}
 }
 
 // ConfirmPlan is [Confirm] for a plan that has been made already.
@@ -94,6 +102,14 @@ func (p Plan) question() (asked, answer, hint string) {
 func ask(c *cobra.Command, screen io.Writer, plan Plan) error {
 	asked, confirming, hint := plan.question()
 	fmt.Fprintf(screen, "Type %s to continue: ", asked)
+	answer, err := readAnswer(c, screen)
+	if err == nil && answer != confirming {
+		return hints.With(errors.New("not confirmed, so nothing was changed"), hint)
+	}
+	return err
+}
+
+func readAnswer(c *cobra.Command, screen io.Writer) (string, error) {
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(io.LimitReader(c.InOrStdin(), maxAnswer)).ReadString('\n')
@@ -108,12 +124,9 @@ func ask(c *cobra.Command, screen io.Writer, plan Plan) error {
 		fmt.Fprintln(screen)
 	}
 	if c.Context().Err() != nil {
-		return errors.New("interrupted, so nothing was changed")
+		return "", errors.New("interrupted, so nothing was changed")
 	}
-	if strings.TrimSpace(line) != confirming {
-		return hints.With(errors.New("not confirmed, so nothing was changed"), hint)
-	}
-	return nil
+	return strings.TrimSpace(line), nil
 }
 
 func recheck(confirmed Plan, makePlan func() (Plan, error)) error {

@@ -44,6 +44,13 @@ func ContinueRestore(r *clusterdir.Run) error {
 	return os.RemoveAll(r.Dir.Path(ProgressFile))
 }
 
+// ClusterToRestore returns the id of the cluster whose backup the run names. It is empty if [Restore] fails.
+func ClusterToRestore(r *clusterdir.Run) string {
+	s := &restorer{Run: r}
+	_ = s.chooseArchive(clusterdir.View{})
+	return s.manifest.ClusterID
+}
+
 // AwaitsRestore reports whether only --restore can go on. A cluster that has grown was finished by another copy.
 func AwaitsRestore(dir clusterdir.Directory, v clusterdir.View) bool {
 	return Restoring(dir) && len(v.Members()) <= 1

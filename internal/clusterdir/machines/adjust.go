@@ -5,6 +5,22 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 )
 
+// adjustment is for [inventory.Inventory.Adjust].
+func adjustment(p purpose, isCopy bool) func([]byte) []byte {
+	return func(nodeHCL []byte) []byte {
+		if isCopy {
+			nodeHCL = isolate(nodeHCL)
+		}
+		switch p {
+		case toJoin:
+			return withoutBootstrap(nodeHCL)
+		case toRestore:
+			return forRestore(nodeHCL)
+		}
+		return nodeHCL
+	}
+}
+
 // withoutBootstrap returns the node.hcl of a machine that must never initialise a cluster.
 func withoutBootstrap(nodeHCL []byte) []byte {
 	return edit(nodeHCL, func(body *hclwrite.Body) bool {

@@ -82,8 +82,8 @@ func checkFilledIn(path string, content []byte) error {
 		fmt.Sprintf("replace %s in these lines: %s", Placeholder, strings.Join(lines, ", ")))
 }
 
-// CheckRun returns an error if a run names an unknown machine, or if the file is no longer the one that was opened, which
-// the run would take for applied.
+// CheckRun returns an error if a run names an unknown machine, if a copy for tests could reach the original, or if the file is
+// no longer the one that was opened, which the run would take for applied.
 func (s *Inventory) CheckRun(r *clusterdir.Run) error {
 	now, err := text.ReadFileUpTo(s.Written.Path, inventory.MaxSize)
 	if err != nil {
@@ -91,6 +91,12 @@ func (s *Inventory) CheckRun(r *clusterdir.Run) error {
 	}
 	if !bytes.Equal(now, s.Content) {
 		return hints.With(fmt.Errorf("%s has changed since this command began", s.Written.Path), "run imagebuild up again to apply that change")
+	}
+	if err := s.checkIsolated(r); err != nil {
+		return err
+	}
+	if r.Options.Restore != "" { // It also names the lost machines that the file no longer describes.
+		return nil
 	}
 	_, err = s.Written.Select(r.Options.Replace...)
 	return err

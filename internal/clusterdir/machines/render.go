@@ -130,7 +130,7 @@ func leavingMembers(staying *inventory.Inventory, n clusterdir.Node) []string {
 
 // render keeps its results, because a run asks for each node in each round.
 func (s *Inventory) render(v variant) (*inventory.Inventory, error) {
-	key := fmt.Sprintf("%#v", v)
+	key := fmt.Sprintf("%#v %t", v, s.dir.IsCopy())
 	if known, found := s.rendered.Load(key); found {
 		return known.(*inventory.Inventory), nil
 	}
@@ -169,12 +169,7 @@ func (s *Inventory) derive(content []byte, v variant, listenerDigests map[string
 		return nil, err
 	}
 	inv.Complete = derivation{v, membersOf(inv, s.image.Parameters), isAdopted(content), inv.AdmitOperators, listenerDigests}.complete
-	switch v.purpose {
-	case toJoin:
-		inv.Adjust = withoutBootstrap
-	case toRestore:
-		inv.Adjust = forRestore
-	}
+	inv.Adjust = adjustment(v.purpose, s.dir.IsCopy())
 	image := s.image
 	image.Level = max(image.Level, v.level)
 	if _, err := inv.Check(image); err != nil {

@@ -29,6 +29,9 @@ type Clone struct {
 
 // FreshClone asks the remote without any question to the user, and changes nothing in the repository. Call [Clone.Remove].
 func FreshClone(ctx context.Context, dir clusterdir.Directory) *Clone {
+	if dir.IsCopy() {
+		return &Clone{Lack: "this is a copy for tests", Tasks: Tasks(ctx, dir)}
+	}
 	c := &Clone{}
 	if err := c.make(ctx, tree{dir: dir}); err != nil {
 		c.Dir = ""

@@ -26,8 +26,12 @@ type tree struct {
 	input string   // for git
 }
 
-// Tasks returns what publishes the changes on the present branch. A directory that is not kept in git has none.
+// Tasks returns what publishes the changes on the present branch. A directory that is not kept in git has none, and a copy
+// for tests must not be published.
 func Tasks(ctx context.Context, dir clusterdir.Directory) []clusterdir.Task {
+	if dir.IsCopy() {
+		return []clusterdir.Task{dir.CopyTask()}
+	}
 	tasks, err := tree{dir: dir}.tasks(ctx)
 	if err != nil {
 		return []clusterdir.Task{{Text: fmt.Sprintf("Git cannot say whether the directory is committed: %v. Install or repair git.", err)}}
@@ -62,9 +66,6 @@ func (t tree) publish(ctx context.Context, files []change, remote upstream) []cl
 	switch {
 	case len(files) > 0:
 		task.Text = fmt.Sprintf("A fresh clone would lack the changes to %s. Review and commit them.", abbreviate(namesOf(files)))
-		if t.hasUncommittedRestore(ctx) {
-			task.Text += " But if this restored cluster is only a copy for tests, COMMIT NOTHING, because it would take the original's place: see imagebuild help lineage"
-		}
 		task.Commands = t.commitCommands(files)
 	case remote.isBehind:
 		task.Text = "A fresh clone would have later changes than this copy. Pull them."
@@ -80,13 +81,6 @@ func (t tree) publish(ctx context.Context, files []change, remote upstream) []cl
 		task.Commands = append(task.Commands, remote.push)
 	}
 	return []clusterdir.Task{task}
-}
-
-// hasUncommittedRestore reports whether the last commit describes another lineage of the same cluster.
-func (t tree) hasUncommittedRestore(ctx context.Context) bool {
-	present, _ := t.dir.Record() // Other checks report a damaged file.
-	committed, _ := clusterdir.DecodeRecord([]byte(t.line(ctx, "cat-file", "blob", "HEAD:./"+clusterdir.RecordFile)))
-	return committed.ClusterID != "" && committed.ClusterID == present.ClusterID && committed.Lineage != present.Lineage
 }
 
 // isKeptInGit is false for a directory that only happens to lie in the checkout of another project.

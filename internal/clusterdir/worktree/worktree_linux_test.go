@@ -85,21 +85,12 @@ func TestRestoreBringsAKeyBack(t *testing.T) {
 	}
 }
 
-func TestCommitOfARestoreIsNotAdvisedToACopyForTests(t *testing.T) {
+func TestCopyForTestsIsNeverToldToCommit(t *testing.T) {
 	dir := prepare(t, "rm up.state")
-	warnsAfter := func(change func(*clusterdir.Record)) bool {
-		must.NoError(t, dir.UpdateRecord(change))
-		tasks := Tasks(t.Context(), dir)
-		shell(t, tasks[0].Commands...)
-		return strings.Contains(tasks[0].Text, "copy for tests")
-	}
-	if warnsAfter(func(r *clusterdir.Record) { r.ClusterID = "first" }) {
-		t.Error("a new cluster may be a copy")
-	}
-	if !warnsAfter(func(r *clusterdir.Record) { r.Lineage = "20270106T062342Z-dee96edb" }) {
-		t.Error("a restored cluster cannot be a copy")
-	}
-	if warnsAfter(func(r *clusterdir.Record) { r.StoredImage.Version = "2" }) {
-		t.Error("the warning outlasts the commit")
+	must.NoError(t, dir.BecomeCopy())
+	for _, tasks := range [][]clusterdir.Task{Tasks(t.Context(), dir), FreshClone(t.Context(), dir).Tasks} {
+		if len(tasks) != 1 || len(tasks[0].Commands) > 0 || !strings.Contains(tasks[0].Text, "COPY") {
+			t.Errorf("the tasks are %v", tasks)
+		}
 	}
 }

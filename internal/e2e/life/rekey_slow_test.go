@@ -90,7 +90,7 @@ func (s *story) restoreAfterTornRekey(backup string) {
 	s.hardware.(*containers).reconnect("prod-1") // Any earlier, the dead server's socket would deliver its next write.
 	s.alice.sharesWith(s.bob)
 	restore := up + " --restore " + backup
-	s.alice.gets(waitsForPeople, restore)
+	s.alice.gets(waitsForPeople, restore+allAreLost)
 	s.bob.does(unseal + " --node " + s.address(0))
 	s.alice.gets(waitsForPeople, restore, "must unseal prod-2, prod-3")
 	s.bob.does(unseal)

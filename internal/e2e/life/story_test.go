@@ -247,6 +247,8 @@ func withMachine(text string, old, next machine) string {
 	return strings.NewReplacer(old.mac, next.mac, strconv.Quote(old.bmc), strconv.Quote(next.bmc), old.fingerprint, next.fingerprint).Replace(text)
 }
 
+const allAreLost = " --replace-machine prod-1,prod-2,prod-3"
+
 func (s *story) restore() {
 	s.alice.sharesWith(s.bob)
 	// No backup contains the writes that follow it.
@@ -261,7 +263,7 @@ func (s *story) restore() {
 	s.bob.sharesWith(s.dave)
 	const restore = up + " --restore prod/backups"
 	const first = " --node prod-1"
-	s.bob.gets(waitsForPeople, restore, "imagebuild unseal prod"+first)
+	s.bob.gets(waitsForPeople, restore+allAreLost, "imagebuild unseal prod"+first)
 	s.dave.does(unseal + first)
 	s.bob.gets(waitsForPeople, restore, "must unseal prod-2, prod-3")
 	s.dave.does(unseal)

@@ -159,7 +159,7 @@ func (p *process) up(ctx context.Context) error {
 		return err
 	}
 	if outcome.Steps > 0 || outcome.Waits {
-		fmt.Fprintln(p.stdout, "Commit prod.")
+		fmt.Fprintln(p.stdout, r.Dir.CommitAdvice("Commit prod."))
 	}
 	fmt.Fprintln(p.stdout, "To do:")
 	for _, task := range outcome.Tasks {
@@ -168,7 +168,7 @@ func (p *process) up(ctx context.Context) error {
 	if outcome.Waits {
 		return exit(waitsForPeople)
 	}
-	return nil
+	return outcome.Unfinished
 }
 
 func (p *process) status(ctx context.Context) error {

@@ -55,6 +55,7 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	for name, play := range map[string]func(*story){
 		"a destroyed cluster comes back":            (*story).requireRestoreAfterTeardown,
 		"a teardown that cannot back up asks first": (*story).requireChoiceWithoutBackup,
+		"only a real restore reaches the database":  (*story).requireOnlyARealRestoreToReachTheDatabase,
 	} {
 		t.Run(name, func(t *testing.T) {
 			onModel(t, programs, 0, func(s *story) {

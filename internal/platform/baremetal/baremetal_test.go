@@ -195,9 +195,39 @@ func TestRestoreIsBlockedWhileAnOldMachineKeepsItsDisk(t *testing.T) {
 	requireError(t, plan(t, r, clusterdir.View{}).Blocked, "prod-3 may still exist")
 
 	r.Options.Replace = []string{"prod-3"}
+	requireError(t, plan(t, r, clusterdir.View{}).Blocked, "prod-1, prod-2 may still exist")
+
+	r.Options.Replace = []string{"prod-1", "prod-2", "prod-3"}
 	work := plan(t, r, clusterdir.View{})
 	if work.Blocked != nil || len(work.Add) != 4 || !strings.Contains(work.Add[3].Title, "disks of prod-1,") {
 		t.Errorf("with --replace-machine: %+v", work)
+	}
+}
+
+func TestRestoreOnOtherHardwareIsACopyUnlessTheMachinesAreNamed(t *testing.T) {
+	for _, prefix := range []string{"prod-", "drill-"} {
+		r, _ := installedRack(t)
+		other := strings.NewReplacer(":00:0", ":00:1", `machine "prod-`, `machine "`+prefix)
+		write(t, r.Dir, inventoryFile, []byte(other.Replace(string(open(r.Dir).Content))))
+		r.Options = clusterdir.Options{Restore: "archive", Replace: []string{"prod-1", "prod-2", "prod-3"}}
+		r.Access = reader{} // No BMC is asked.
+		if work := plan(t, r, clusterdir.View{}); work.Blocked != nil || len(work.Copy) > 0 || work.Add[2].Destroys == nil {
+			t.Errorf("%s: the real restore is %+v", prefix, work)
+		}
+
+		r.Options.Replace = nil
+		work := plan(t, r, clusterdir.View{})
+		if len(work.Copy) != 1 || len(work.Add) > 0 {
+			t.Fatalf("%s: the practice is %+v", prefix, work)
+		}
+		must.NoError(t, work.Copy[0].Do(t.Context()))
+		if work := plan(t, r, clusterdir.View{}); work.Blocked != nil || len(work.Add) != 1 || work.Add[0].Destroys != nil {
+			t.Errorf("%s: the plan of the copy is %+v", prefix, work)
+		}
+		r.Options = clusterdir.Options{}
+		if later := plan(t, r, clusterdir.View{}); len(later.Remove) > 0 {
+			t.Errorf("%s: a later run would do this: %s", prefix, later.Remove[0].Title)
+		}
 	}
 }
 

@@ -15,9 +15,12 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
 
+// stateDir contains the records of the machines.
+const stateDir = "rack.state"
+
 // blocksDir keeps the inventory from which each machine was started. After its block has been deleted, nothing else names
 // the BMC through which its disk can be erased.
-const blocksDir = "rack.state/inventories"
+const blocksDir = stateDir + "/inventories"
 
 func blockPath(dir clusterdir.Directory, name string) string {
 	return dir.Path(blocksDir + "/" + name + ".hcl")
@@ -44,11 +47,20 @@ func forgetBlock(dir clusterdir.Directory, name string) error {
 
 // formerMachines returns the installed machines of which the inventory has neither the name, the hardware nor the address.
 func (p *driver) formerMachines() ([]inventory.Machine, error) {
+	unnamed, err := p.unnamedMachines()
+	wasRenamed := func(old inventory.Machine) bool {
+		return slices.ContainsFunc(p.Written.Machines, func(m inventory.Machine) bool { return m.MAC == old.MAC || m.Address == old.Address })
+	}
+	return slices.DeleteFunc(unnamed, wasRenamed), err
+}
+
+// unnamedMachines returns the installed machines whose names the inventory lacks.
+func (p *driver) unnamedMachines() ([]inventory.Machine, error) {
 	files, err := os.ReadDir(p.run.Dir.Path(blocksDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	var former []inventory.Machine
+	var unnamed []inventory.Machine
 	for _, file := range files {
 		name, isInventory := strings.CutSuffix(file.Name(), ".hcl")
 		isNamed := slices.ContainsFunc(p.Written.Machines, func(m inventory.Machine) bool { return m.Name == name })
@@ -59,12 +71,9 @@ func (p *driver) formerMachines() ([]inventory.Machine, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", blockPath(p.run.Dir, name), err)
 		}
-		wasRenamed := func(m inventory.Machine) bool { return m.MAC == old.MAC || m.Address == old.Address }
-		if !slices.ContainsFunc(p.Written.Machines, wasRenamed) {
-			former = append(former, *old)
-		}
+		unnamed = append(unnamed, *old)
 	}
-	return former, nil
+	return unnamed, nil
 }
 
 func (p *driver) readBlock(name string) (*inventory.Machine, error) {

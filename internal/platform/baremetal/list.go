@@ -35,7 +35,7 @@ type driver struct {
 	run    *clusterdir.Run
 	view   clusterdir.View
 	former []inventory.Machine
-	// exchanged are the machines of a restore for which the inventory names other hardware than was installed.
+	// exchanged are the machines of a restore for which the inventory no longer names the hardware that was installed.
 	exchanged []string
 }
 
@@ -51,7 +51,7 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 		return platform.Listing{}, err
 	}
 	p := &driver{provider: s, run: r, view: v}
-	listing := platform.Listing{Driver: p, File: s.Written.Path, Warnings: s.Warnings(v)}
+	listing := platform.Listing{Driver: p, File: s.Written.Path, Warnings: s.Warnings(v), Records: []string{r.Dir.Path(stateDir)}}
 	for _, m := range wanted.Machines {
 		listed := platform.FromInventory(m, v)
 		listed.MayHaveData = rack.HasSecrets(wanted, m.Name)
@@ -62,7 +62,7 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 		listing.Machines = append(listing.Machines, listed)
 	}
 	if r.Options.Restore != "" {
-		return listing, p.examineForRestore(ctx, listing.Machines)
+		return p.listForRestore(ctx, listing)
 	}
 	if err := p.examine(ctx, listing.Machines, r.Options.Replace); err != nil {
 		return platform.Listing{}, err
@@ -77,23 +77,39 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 	return listing, nil
 }
 
-// examineForRestore asks only the BMC of the machine that a restore starts.
-func (p *driver) examineForRestore(ctx context.Context, all []platform.Machine) error {
+// listForRestore asks only the BMC of the machine that a restore starts.
+func (p *driver) listForRestore(ctx context.Context, listing platform.Listing) (platform.Listing, error) {
 	hardware, err := p.rack(false)
 	if err != nil {
-		return err
+		return listing, err
 	}
 	p.exchanged, err = hardware.Exchanged()
 	if err != nil {
-		return err
+		return listing, err
 	}
-	for i, m := range all {
-		if slices.Contains(p.exchanged, m.Name) {
-			all[i].Power = platform.Absent
+	unnamed, err := p.unnamedMachines()
+	if err != nil {
+		return listing, err
+	}
+	listing.HasRecords = len(unnamed) > 0
+	for _, old := range unnamed {
+		if !slices.ContainsFunc(p.Written.Machines, func(m inventory.Machine) bool { return m.MAC == old.MAC }) {
+			p.exchanged = append(p.exchanged, old.Name)
+			listing.Machines = append(listing.Machines, platform.Machine{Name: old.Name, Address: old.Address, Surplus: true, MayHaveData: true})
 		}
 	}
-	all[0].ForRestore = all[0].Power != platform.Absent // The records do not say what a machine was installed for.
-	return p.examine(ctx, all[:1], p.exchanged)
+	all := listing.Machines
+	for i, m := range all {
+		if m.MayHaveData || rack.WasErased(p.Written, m.Name) {
+			listing.HasRecords = true
+		}
+		if slices.Contains(p.exchanged, m.Name) {
+			all[i].Power = platform.Absent
+			all[i].Elsewhere = true
+		}
+	}
+	all[0].ForRestore = !all[0].Elsewhere // The records do not say what a machine was installed for.
+	return listing, p.examine(ctx, all[:1], p.exchanged)
 }
 
 // examine sets the power and the stage of the machines whose nodes have not started.

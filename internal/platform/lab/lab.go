@@ -82,13 +82,17 @@ func (l Lab) Remove(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
+	forget := machines.ForgetCluster
+	if _, err := os.Stat(l.dir.Path(recordsFile)); err != nil { // As in a clone.
+		forget = machines.AbandonCluster
+	}
 	if err := l.deleteState(ctx); err != nil {
 		return err
 	}
 	if err := backups.AbandonRestore(l.dir); err != nil {
 		return err
 	}
-	return machines.ForgetCluster(l.dir)
+	return forget(l.dir)
 }
 
 // deleteState ends the lab's process, and deletes the files of its machines.

@@ -36,12 +36,16 @@ func (s *Provider) nodeVariables(root *Root) (map[string]any, error) {
 	return variables, nil
 }
 
-// inputs is [Root.inputs] with those variables.
+// inputs is [Root.inputs] with those variables, and with the isolation of a copy.
 func (s *Provider) inputs(root *Root) (string, error) {
 	stated := root.inputs(s.cloud.Name())
 	variables, err := s.nodeVariables(root)
-	if len(variables) == 0 {
+	if err != nil {
 		return stated, err
+	}
+	maps.Copy(variables, isolation(s.dir))
+	if len(variables) == 0 {
+		return stated, nil
 	}
 	return digest.Bytes(fmt.Append(nil, stated, variables)), nil
 }

@@ -41,6 +41,7 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	}
 	p.imageIsGone = s.lacksImage(ctx, seen)
 	listing := platform.Listing{Machines: p.listMachines(), Driver: p, Group: p.group(), File: s.dir.Path(RootFile),
+		HasRecords: seen.hasApplied(), Records: []string{s.dir.Path(RecordObject)},
 		HadCluster: !p.wanted.Bootstrap, TornDown: seen.TornDown, Refusal: p.obstacle(), Warnings: p.warnings()}
 	if p.wanted.Bootstrap {
 		listing.Finish = []clusterdir.Step{{Title: "Turn the bootstrap off, so that no machine can start a second cluster.", Do: p.apply}}

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -69,6 +70,9 @@ func (s *Provider) checkNodeConfig(config string) error {
 	if result.Valid {
 		baked, err := render.BakedFrom(image.Parameters)
 		if err != nil {
+			return err
+		}
+		if err := derived.CheckIsolated(s.dir, RootFile, result.Config); err != nil {
 			return err
 		}
 		return result.Config.CheckAdminsLogIn(baked.APIPort)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -66,6 +67,7 @@ func (p *driver) argumentValues(names []string) (map[string]any, error) {
 			values[name] = up[name]
 		}
 	}
+	maps.Copy(values, isolation(p.dir))
 	return values, nil
 }
 

@@ -14,8 +14,11 @@ import (
 )
 
 // checkFirstStart checks the root that init writes, with further arguments. It returns what the check has said too.
-func checkFirstStart(t *testing.T, sampleFile, arguments string) (string, error) {
+func checkFirstStart(t *testing.T, sampleFile, arguments string, changes ...func(*scene)) (string, error) {
 	s := newScene(t)
+	for _, change := range changes {
+		change(s)
+	}
 	cloud := s.cloud()
 	cloud.CheckCluster = cloud.CheckHolder
 	cloud.Template = `{{define "backend"}}{{end}}{{define "provider"}}{{end}}{{define "arguments"}}` + arguments + `{{end}}`

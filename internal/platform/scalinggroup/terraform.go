@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -130,16 +130,19 @@ func moduleFiles(module string) []string {
 
 // unpack replaces single files, because a dry run may unpack them while another run's Terraform reads them.
 func unpack(dir clusterdir.Directory, module string) error {
-	wanted := moduleFiles(module)
-	for _, name := range wanted {
-		content, _ := modules.Files.ReadFile(name) // It is embedded.
+	wanted := map[string][]byte{}
+	for _, name := range moduleFiles(module) {
+		wanted[name], _ = modules.Files.ReadFile(name) // It is embedded.
+	}
+	maps.Copy(wanted, overrideFiles(dir, module))
+	for name, content := range wanted {
 		if err := writeFile(dir, modulesDir+"/"+name, content); err != nil {
 			return err
 		}
 	}
 	present, _ := fs.Glob(os.DirFS(dir.Path(modulesDir)), "*/[^.]*.tf")
 	for _, name := range present {
-		if slices.Contains(wanted, name) {
+		if _, isWanted := wanted[name]; isWanted {
 			continue
 		}
 		if err := os.Remove(dir.Path(modulesDir + "/" + name)); err != nil { // It is from another release.

@@ -15,6 +15,8 @@ import (
 // cluster is what the steps ask of the nodes. Tests have a model of it.
 type cluster interface {
 	Observe(context.Context) (clusterdir.View, error)
+	// Ask requests the status of a node that a view lacks.
+	Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error)
 	// certify returns when the node has started with its certificate, or has failed to.
 	certify(context.Context, clusterdir.Node, inventory.Machine) error
 	Login(context.Context) (api quorum.API, logout func(), err error)
@@ -25,6 +27,10 @@ type liveCluster struct{ run *clusterdir.Run }
 func newLiveCluster(r *clusterdir.Run) cluster { return liveCluster{r} }
 
 func (c liveCluster) Observe(ctx context.Context) (clusterdir.View, error) { return c.run.Observe(ctx) }
+
+func (liveCluster) Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
+	return v.Ask(ctx, address)
+}
 
 func (c liveCluster) certify(ctx context.Context, n clusterdir.Node, m inventory.Machine) error {
 	root, err := pki.OpenRoot(c.run.Dir.Path(clusterdir.KeysDir))

@@ -233,12 +233,14 @@ func (s *Provider) tidy(r *clusterdir.Run, m Machine) error {
 	return errors.Join(os.RemoveAll(r.Dir.Path(ticketFile(m))), s.hypervisor.Tidy(m))
 }
 
+const commitFirst = " To do that on another computer, commit the directory first."
+
 // pending ends a run that has left tasks to a person. It is nil without tasks.
 func pending(r *clusterdir.Run, tasks []clusterdir.Task) error {
 	if len(tasks) == 0 {
 		return nil
 	}
-	last := clusterdir.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{r.UpCommand()}}
+	last := clusterdir.Task{Text: "Then continue." + r.Dir.CommitAdvice(commitFirst), Commands: []string{r.UpCommand()}}
 	return &clusterdir.Pending{Tasks: append(tasks, last)}
 }
 

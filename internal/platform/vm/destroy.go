@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -26,7 +25,7 @@ func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
 func destructionTitle(d platform.Destruction) string {
 	switch {
 	case d.Reason == platform.Restore:
-		return fmt.Sprintf("GIVE UP THE DISK of %s, which may hold newer data than the backup.", d.Name)
+		return fmt.Sprintf("GIVE UP THE DISK of %s at %s, which may hold newer data than the backup.", d.Name, d.Address)
 	case d.Conflicts:
 		return fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", d.Name, d.Address)
 	case d.Surplus:
@@ -53,17 +52,6 @@ func (p *driver) present(m platform.Machine) Machine {
 	return old
 }
 
-func (p *driver) finishSteps() []clusterdir.Step {
-	var names []string
-	for _, r := range p.former() {
-		names = append(names, r.Name+" at "+r.Address)
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []clusterdir.Step{{Title: fmt.Sprintf("Delete the machines of %s.", strings.Join(names, ", ")), Do: p.destroyFormer}}
-}
-
 // vacate frees a machine's address for a successor.
 func (p *driver) vacate(old Machine) error {
 	if p.known[old.Address].isVacant() {
@@ -73,23 +61,6 @@ func (p *driver) vacate(old Machine) error {
 		return err
 	}
 	return p.tidy(p.run, old)
-}
-
-func (p *driver) destroyFormer(ctx context.Context) error {
-	p.tasks = nil // The new machines have started.
-	for _, r := range p.former() {
-		if !r.isVacant() {
-			return fmt.Errorf("%s has not left the cluster, so its machine is untouched", r.Name)
-		}
-		if err := p.destroy(ctx, *r.Predecessor); err != nil {
-			return err
-		}
-		delete(p.known, r.Address)
-	}
-	if err := p.records.write(p.known); err != nil {
-		return err
-	}
-	return pending(p.run, p.tasks)
 }
 
 func (p *driver) destroyPredecessors(ctx context.Context) error {

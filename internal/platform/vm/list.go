@@ -27,8 +27,8 @@ type driver struct {
 	existed bool                      // the cluster
 	// formerHosts are where the members of the machines in [driver.followReplaced] are, by their new addresses.
 	formerHosts map[string][]string
-	// tornDown means that a teardown has deleted the records that are missing.
-	tornDown bool
+	// hasForgotten means that the records which are missing were taken away by a teardown, or for a copy.
+	hasForgotten bool
 	// tasks are what the steps have left to a person so far.
 	tasks []clusterdir.Task
 }
@@ -44,7 +44,11 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	if err := p.load(ctx); err != nil {
 		return platform.Listing{}, err
 	}
-	listing := platform.Listing{Driver: p, File: s.Written.Path, Finish: p.finishSteps()}
+	finish, err := p.finishSteps(ctx)
+	if err != nil {
+		return platform.Listing{}, err
+	}
+	listing := platform.Listing{Driver: p, File: s.Written.Path, Finish: finish, HasRecords: len(p.known) > 0, Records: []string{string(s.records)}}
 	for _, m := range p.wanted.Machines {
 		listed := p.describe(m)
 		isToBeReplaced := slices.Contains(r.Options.Replace, m.Name) && !listed.IsBeingReplaced
@@ -54,7 +58,7 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 		}
 		listing.Machines = append(listing.Machines, listed)
 	}
-	for _, r := range p.former() {
+	for _, r := range slices.DeleteFunc(p.former(), record.awaitsDestruction) {
 		m, err := p.describeFormer(r)
 		listing.Machines = append(listing.Machines, m)
 		listing.Refusal = errors.Join(listing.Refusal, err)
@@ -68,7 +72,7 @@ func (p *driver) load(ctx context.Context) error {
 		return err
 	}
 	p.existed = last.ClusterID != ""
-	p.tornDown = last.Teardown.HasBegun()
+	p.hasForgotten = last.Teardown.HasBegun() || p.run.Dir.IsCopy()
 	p.wanted, err = p.ForNewMachines(p.run)
 	if err != nil {
 		return err
@@ -99,7 +103,8 @@ func (p *driver) describe(m inventory.Machine) platform.Machine {
 	listed.Power = p.states[m.Address]
 	listed.MayHaveData = p.mayExist(m)
 	isGone := r.hasStarted() && listed.Power == platform.Absent
-	listed.ForRestore = r.Purpose == restores && !isGone
+	listed.Elsewhere = p.isElsewhere(r)
+	listed.ForRestore = r.Purpose == restores && !isGone && !listed.Elsewhere
 	canGoOn := r.MAC == m.MAC && !p.hasOutdatedSeed(m) && !p.lacksTicket(r) && p.checkFirstShares(m) == nil
 	listed.IsBeingReplaced = r.Predecessor != nil && listed.Power == platform.Unknown && canGoOn
 	listed.Stage = p.stage(listed)
@@ -173,7 +178,7 @@ func (p *driver) checkPredecessor(m inventory.Machine) error {
 // remove a member.
 func (p *driver) describeFormer(r record) (platform.Machine, error) {
 	listed := platform.Machine{Name: r.Name, Address: r.Address, Hosts: []string{r.Address}, HasNodeID: r.hasNodeID,
-		Power: p.states[r.Address], MayHaveData: !r.isVacant(), Surplus: true}
+		Power: p.states[r.Address], MayHaveData: !r.isVacant(), Surplus: true, Elsewhere: p.isElsewhere(r)}
 	i := slices.IndexFunc(p.wanted.Machines, func(m inventory.Machine) bool { return m.MAC == r.MAC || m.Name == r.Name })
 	if i < 0 || r.isVacant() || p.isRestore() {
 		return listed, nil
@@ -191,9 +196,17 @@ func (m Machine) hasNodeID(id string) bool { return m.NodeID != "" && m.NodeID =
 
 // former returns the records whose addresses the inventory no longer contains.
 func (p *driver) former() []record {
-	return slices.DeleteFunc(p.known.sorted(), func(r record) bool {
-		return slices.ContainsFunc(p.wanted.Machines, func(m inventory.Machine) bool { return m.Address == r.Address })
-	})
+	return slices.DeleteFunc(p.known.sorted(), func(r record) bool { return p.describes(r.Address) })
+}
+
+func (s *Provider) describes(address string) bool {
+	return slices.ContainsFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == address })
+}
+
+// isElsewhere returns [platform.Machine.Elsewhere] for a record, which may be zero.
+func (p *driver) isElsewhere(r record) bool {
+	hasItsMAC := func(m inventory.Machine) bool { return m.MAC == r.MAC }
+	return r.MAC != "" && p.states[r.Address] == platform.Unknown && !slices.ContainsFunc(p.wanted.Machines, hasItsMAC)
 }
 
 // mayExist reports whether there may be a machine at the address of m that has not been given up.
@@ -203,7 +216,7 @@ func (p *driver) mayExist(m inventory.Machine) bool {
 		return !r.isVacant()
 	}
 	n := p.view.NodeAt(m.Address)
-	recordsAreLost := p.existed && !p.tornDown && len(p.known) == 0 && p.states[m.Address] == platform.Unknown
+	recordsAreLost := p.existed && !p.hasForgotten && len(p.known) == 0 && p.states[m.Address] == platform.Unknown
 	return n.Answers() || nodeclient.MayBeAlive(n.Err) || recordsAreLost
 }
 

@@ -223,6 +223,7 @@ func TestClusterShrinksAndGrowsWithItsInventory(t *testing.T) {
 		whole := must.Get(m.ReadSecret("libvirt.hcl"))
 		m.edit(`(?s)machine "prod-2".*`, "")
 		m.obey(m.scriptsOf(m.up(clusterdir.Options{}))...)
+		must.NoError(t, m.up(clusterdir.Options{}))
 		m.requireSettled(1)
 		requireError(t, m.up(replacing("prod-1")), "is the only machine")
 		must.NoError(t, m.WriteSecret("libvirt.hcl", whole))
@@ -252,6 +253,7 @@ func TestAddressCanBeCorrectedBeforeTheFirstStart(t *testing.T) {
 		m.edit(third, "192.0.2.14")
 		m.obey(m.scriptsOf(m.up(clusterdir.Options{}))...)
 		m.obey(m.scriptsOf(m.up(clusterdir.Options{}))...)
+		must.NoError(t, m.up(clusterdir.Options{}))
 		m.requireSettled(3)
 	})
 }

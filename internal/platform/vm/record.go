@@ -41,6 +41,8 @@ type record struct {
 	RelocationTicket string `json:"relocation_ticket,omitempty"`
 	// Predecessor was given up, and may still have to be destroyed.
 	Predecessor *Machine `json:"predecessor,omitempty"`
+	// HandedOver means that a person was asked to destroy a predecessor which gets no successor.
+	HandedOver bool `json:"handed_over,omitempty"`
 }
 
 // hasStarted reports whether the node has had a certificate, and so may have data.
@@ -48,6 +50,8 @@ func (r record) hasStarted() bool { return r.NodeID != "" }
 
 // isVacant reports whether a machine was given up, and has no successor yet.
 func (r record) isVacant() bool { return r.Predecessor != nil && r.Label == "" }
+
+func (r record) awaitsDestruction() bool { return r.isVacant() && r.HandedOver }
 
 func (r record) isPredecessor(n clusterdir.Node) bool {
 	return r.Predecessor != nil && n.Answers() && n.Status.NodeID == r.Predecessor.NodeID

@@ -35,7 +35,7 @@ func TestMachineWithUnfetchedSharesIsKept(t *testing.T) {
 		m.edit(`(?s)machine "prod-3".*`, "")
 		requireError(t, m.up(clusterdir.Options{}), "key shares of bob")
 		m.raft = nil
-		requireError(t, m.up(clusterdir.Options{Restore: "archive", Replace: []string{"prod-1", "prod-2"}}), "key shares of bob")
+		requireError(t, m.up(clusterdir.Options{Restore: "archive", Replace: []string{"prod-1", "prod-2", "prod-3"}}), "key shares of bob")
 		if m.at(third) != keeper {
 			t.Error("the machine was destroyed")
 		}

@@ -73,7 +73,7 @@ func (s scripts) Destroy(_ context.Context, r *clusterdir.Run, m Machine) ([]clu
 		text := fmt.Sprintf("%s with its disks, if it exists. Its %s.", action, mark)
 		return []clusterdir.Task{{Text: text}}, nil
 	}
-	return s.hand(r, action, "destroy-"+m.Label+".sh", m, s.destroy)
+	return s.hand(r, action, destroyFile(m), m, s.destroy)
 }
 
 func (s scripts) CanReseed() bool { return s.reseed != "" }
@@ -89,6 +89,8 @@ func (s scripts) Reseed(_ context.Context, r *clusterdir.Run, m Machine, volume 
 func (s scripts) Tidy(m Machine) error {
 	return errors.Join(os.RemoveAll(s.path(s.seedFile(m))), os.RemoveAll(s.path(createFile(m))), os.RemoveAll(s.path(reseedFile(m))))
 }
+
+func destroyFile(m Machine) string { return "destroy-" + m.Label + ".sh" }
 
 func reseedFile(m Machine) string { return "reseed-" + m.Label + ".sh" }
 

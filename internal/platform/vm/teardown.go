@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
 )
@@ -18,6 +19,9 @@ func (s *Provider) PlanTeardown(ctx context.Context, r *clusterdir.Run, v cluste
 		return platform.Teardown{}, err
 	}
 	t := platform.Teardown{Machines: p.remainingMachines(), Left: p.leftovers}
+	if err := p.checkOwnMachines(t.Machines); err != nil {
+		return platform.Teardown{}, err
+	}
 	t.Warnings = p.outdatedRecords(t.Machines)
 	names := strings.Join(platform.Names(t.Machines), ", ")
 	switch {
@@ -32,6 +36,19 @@ func (s *Provider) PlanTeardown(ctx context.Context, r *clusterdir.Run, v cluste
 		t.Destroy = []clusterdir.Step{{Title: "Forget the machines, which are gone or were given up. None of their nodes answers.", Do: p.forgetAll}}
 	}
 	return t, nil
+}
+
+// checkOwnMachines protects the original from a clone that was edited for a practice restore, which has not begun.
+func (p *driver) checkOwnMachines(machines []platform.Machine) error {
+	isOwn := func(m platform.Machine) bool {
+		r := p.known[m.Address]
+		return !r.hasStarted() || !p.isElsewhere(r)
+	}
+	if len(machines) == 0 || slices.ContainsFunc(machines, isOwn) || p.run.Options.AllowOutdated {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s describes none of the machines in %s, so they may be those of another copy", p.Written.Path, p.records),
+		"a clone in which no restore has begun has no machines, so just delete it; to destroy the recorded machines, run "+p.run.RepeatWith("--allow-outdated"))
 }
 
 // remainingMachines leaves out those that are gone, and those that were given up and no longer answer.
@@ -89,7 +106,7 @@ func (p *driver) handOverAll(ctx context.Context, machines []platform.Machine) e
 			return err
 		}
 	}
-	again := clusterdir.Task{Text: "Then finish the teardown. To do that on another computer, commit the directory first.",
+	again := clusterdir.Task{Text: "Then finish the teardown." + p.run.Dir.CommitAdvice(commitFirst),
 		Commands: []string{p.run.DestroyCommand()}}
 	return &clusterdir.Pending{Tasks: append(p.tasks, again)}
 }

@@ -42,6 +42,7 @@ func TestTeardownWithScriptsEndsWhenNoNodeAnswers(t *testing.T) {
 		}
 
 		m.bake()
+		must.NoError(t, m.dir.UpdateRecord(func(r *clusterdir.Record) { r.Teardown.Finished = true })) // As destroy does at its end.
 		if restore := m.plan(clusterdir.Options{Restore: "archive"}); restore.Blocked != nil || restore.Add[0].Destroys != nil {
 			t.Errorf("the plan of a restore is %+v", restore)
 		}

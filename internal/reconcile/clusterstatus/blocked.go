@@ -72,6 +72,9 @@ func union(list []string, further ...string) []string {
 }
 
 func (c *collector) allow(destinations []Destination) []clusterdir.Task {
+	if c.run.Dir.IsCopy() {
+		return []clusterdir.Task{{Text: "That protects the original, because this is a copy for tests."}}
+	}
 	var entries []string
 	for _, d := range destinations {
 		entries = append(entries, d.Entry)

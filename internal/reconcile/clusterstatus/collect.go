@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/image/scan"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
@@ -68,11 +69,20 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkAudit(ctx)
 	c.offerRestore()
 	c.reportDifferences(ctx)
+	c.reportRemovals()
 	c.reportEarlierKeys()
 	c.reportProvisioners()
 	c.scan(ctx, feeds)
 	c.requireTaskForGaps()
 	return c.Report
+}
+
+func (c *collector) reportRemovals() {
+	tasks, err := platform.RemovalTasks(c.run)
+	if err != nil {
+		c.cannot("The removed machines cannot be checked", err)
+	}
+	c.Tasks = append(c.Tasks, tasks...)
 }
 
 // inBackground starts work, and returns a function that waits for its result.

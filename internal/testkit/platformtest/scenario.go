@@ -84,7 +84,7 @@ func (s *scenario) leaveShareAt(host string) {
 
 // Actions returns all actions of a plan.
 func Actions(p reconcile.MachinePlan) []reconcile.Action {
-	return slices.Concat(p.PowerOn, p.Prepare, p.Replace, p.Add, p.Remove)
+	return slices.Concat(p.Copy, p.PowerOn, p.Prepare, p.Replace, p.Add, p.Remove)
 }
 
 func destructive(p reconcile.MachinePlan) []reconcile.Action {
