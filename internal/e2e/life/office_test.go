@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/testkit/accounttest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -140,15 +142,20 @@ func (p *person) joinsRepository() {
 	p.git("config", "remote.origin.url", p.dir+"/origin")
 }
 
-// sharesBackups makes prod/backups a link to the office's folder, as a team without an object store does once.
+// sharesBackups makes prod/backups a link to the office's folder, as a team without an object store does once. After that,
+// it uses the folder under another user id than the one that has filled it.
 func (p *person) sharesBackups() {
 	own, shared := p.path("prod/backups"), p.dir+"/backups"
 	if _, err := os.Stat(shared); err == nil {
+		must.NoError(p.t, accounttest.Colleague.Use(shared))
 		return
 	}
 	must.NoError(p.t, os.MkdirAll(own, 0o700))
 	must.NoError(p.t, os.Rename(own, shared))
-	must.NoError(p.t, os.Symlink(shared, own))
+	must.NoError(p.t, os.Symlink(accounttest.Share(p.t, shared), own))
+	// This is the effect of the run of up that the manual asks for, which the cluster may not be ready for.
+	snapshot.Copies(shared).OpenToTeam()
+	must.NoError(p.t, clusterdir.Directory(p.path("prod")).MarkBackups(p.t.Context()))
 }
 
 func write(path string, content []byte) {

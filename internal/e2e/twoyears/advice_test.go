@@ -104,6 +104,7 @@ func (s *story) follow(task clusterdir.Task, referrals int) {
 		commands = []string{up}
 	case s.replaceCredentials(fmt.Sprint(task)):
 		commands = where(commands, func(line string) bool { return !strings.HasPrefix(line, "age ") })
+	case s.markIfNamed(task.Text):
 	case len(commands) == 0 && s.repairIfNamed(task.Text):
 	case len(commands) == 0:
 		commands = firstRemedy(task.Text)

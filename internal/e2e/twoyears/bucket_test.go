@@ -71,6 +71,10 @@ func (b *bucket) guard(next http.Handler) http.Handler {
 			fmt.Fprint(w, "<Error><Code>InvalidAccessKeyId</Code><Message>The access key does not exist.</Message></Error>")
 			return
 		}
+		if r.URL.Query().Has("versioning") { // No story needs an earlier version, so none is kept.
+			fmt.Fprint(w, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+			return
+		}
 		next.ServeHTTP(w, r)
 	})
 }

@@ -2,8 +2,11 @@ package twoyears
 
 import (
 	"fmt"
+	"os"
 	"path"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func (s *story) admitClient(c *computer) {
@@ -127,7 +130,9 @@ func (s *story) backupRots() bool {
 	s.happens("A bit flips in the newest backup of %s.", s.onDuty.owner)
 	content := []byte(s.onDuty.read(archive))
 	content[len(content)/2] ^= 1
+	mode := must.Get(os.Stat(s.onDuty.path(archive))).Mode()
 	s.onDuty.write(archive, string(content))
+	must.Do(os.Chmod(s.onDuty.path(archive), mode))
 	return true
 }
 

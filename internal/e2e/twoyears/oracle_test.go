@@ -48,7 +48,7 @@ func (s *story) checkRecoverable(witness *computer) error {
 		return err
 	}
 	archive := fresh.read(name)
-	problems := []error{s.checkSecrets(fresh, archive, taken), s.checkImage(fresh), s.checkLockedOut(archive)}
+	problems := []error{s.checkSecrets(fresh, archive, taken), s.checkImage(fresh), s.checkLockedOut(archive), s.checkSecondAccount()}
 	if s.now().Sub(taken) > maxBackupAge {
 		problems = append(problems, fmt.Errorf("the last backup is from %s", taken))
 	}

@@ -84,13 +84,6 @@ func (s *story) attach(c *computer) { must.Do(os.Symlink(s.labState(), c.path("p
 // discard frees the space of a computer. The lab's process may still use its link.
 func (c *computer) discard() { c.remove("prod/out") }
 
-// shareBackups moves the backups to a folder that every clone finds through a committed link.
-func (s *story) shareBackups(c *computer) {
-	shared := filepath.Join(s.dir, "backups")
-	must.Do(os.Rename(c.path(copies), shared))
-	must.Do(os.Symlink(shared, c.path(copies)))
-}
-
 func (s *story) admins() []*person { return where(s.people, func(p *person) bool { return p.isAdmin }) }
 func (s *story) holders() []*person {
 	return where(s.people, func(p *person) bool { return p.isHolder })

@@ -3,6 +3,7 @@ package twoyears
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
@@ -41,6 +42,7 @@ func (s *story) expectMachines(count int) {
 
 // requireRestoreAfterTeardown has a fresh clone destroy the cluster, which must keep a secret that no earlier backup has.
 func (s *story) requireRestoreAfterTeardown() {
+	s.requireUnmountedShareToBeNoticed()
 	outdated := s.newComputer("bob", s.people[1].key)
 	s.machinesCome()
 	s.settle()
@@ -86,7 +88,7 @@ func (s *story) requireChoiceWithoutBackup() {
 
 	s.expect(admin, destroy+" --delete-backups", failed, "no machine has confirmed")
 	s.expect(admin, destroy+" --delete-backups --allow-outdated", 0, "start an empty cluster")
-	if left := admin.glob(copies + "/*"); len(left) > 0 {
+	if left := admin.glob(copies + "/*"); !slices.Equal(left, admin.glob(markers)) {
 		s.t.Errorf("these files are left: %q", left)
 	}
 	s.expect(admin, destroy+" --delete-backups", 0, "Steps:0")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/testkit/accounttest"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -76,8 +77,11 @@ exec "${0%/*}/program/imagebuild" "$@"
 func (p *team) publish() {
 	p.types(`mkdir -p shared/backups bin/program; ln -s "$PWD/shared/backups" prod/backups; mv bin/imagebuild bin/program; ln -s ../hostcheck bin/program
 		git init -q --bare -b main shared/prod.git; git -C prod init -q -b main; git -C prod remote add origin "$PWD/shared/prod.git"`)
+	accounttest.Share(p.t, p.sharedFolder())
 	must.NoError(p.t, os.WriteFile(filepath.Join(p.home, "bin/imagebuild"), []byte(committingStatus), 0o755))
 }
+
+func (p *team) sharedFolder() string { return filepath.Join(p.home, "shared/backups") }
 
 func (p *team) startCluster() {
 	p.complete()
@@ -85,9 +89,11 @@ func (p *team) startCluster() {
 	p.repeats(loginProd + "vault kv put secret/first password=example")
 }
 
-// requireHealth requires that nothing is left to do, and that the cluster has kept its secret.
+// requireHealth requires that nothing is left to do, that the cluster has kept its secret, and that another user id than
+// the team's can use the shared folder.
 func (p *team) requireHealth() {
 	p.types("imagebuild up prod --dry-run; imagebuild status prod")
+	must.NoError(p.t, accounttest.Colleague.Use(p.sharedFolder()))
 	p.types(loginProd+"vault kv get -field=password secret/first", "example")
 }
 
