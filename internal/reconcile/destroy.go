@@ -65,9 +65,6 @@ func (d *destroyer) run(ctx context.Context) error {
 	if err != nil || len(p.actions) == 0 {
 		return err
 	}
-	if err := d.checkFolder(); err != nil {
-		return err
-	}
 	d.Image = p.image
 	if err := d.approve(ctx, p); err != nil {
 		return err
@@ -95,7 +92,8 @@ func (d *destroyer) run(ctx context.Context) error {
 
 // checkFolder finds a shared folder that is not mounted before any machine is gone.
 func (d *destroyer) checkFolder() error {
-	if d.Options.NoBackup && !d.Options.DeleteBackups {
+	savesBackup := len(d.teardown.Destroy) > 0 && !d.Options.NoBackup
+	if !savesBackup && !d.Options.DeleteBackups {
 		return nil
 	}
 	return d.Dir.CheckBackups()
@@ -156,6 +154,9 @@ func (d *destroyer) warn(sentence string) { d.warnings = append(d.warnings, sent
 // plan has the order of every teardown.
 func (d *destroyer) plan(ctx context.Context) (*plan, error) {
 	if err := errors.Join(d.checkMachinesAreKnown(), d.checkNotRestored(), d.checkLineage(ctx)); err != nil {
+		return nil, err
+	}
+	if err := d.checkFolder(); err != nil {
 		return nil, err
 	}
 	securing, err := d.secure(ctx)
