@@ -11,9 +11,9 @@ import (
 	"syscall"
 )
 
-// maxLine is the longest entry that is parsed. Requests can have 32 MiB, for which the agent's memory limit has no room; longer entries are
+// MaxLine is the longest entry that is parsed. Requests can have 32 MiB, for which the agent's memory limit has no room; longer entries are
 // counted as unreadable.
-const maxLine = 4 << 20
+const MaxLine = 4 << 20
 
 // keptLine is the size up to which the line buffer is reused.
 const keptLine = 64 << 10
@@ -31,7 +31,7 @@ type follower struct {
 	file *os.File
 	at   position
 	rest []byte // an incomplete line
-	long bool   // that line exceeds maxLine and is skipped
+	long bool   // that line exceeds MaxLine and is skipped
 }
 
 // open continues where an earlier run stopped, also if the file has been rotated since. Without an earlier run it starts at the end of the
@@ -192,7 +192,7 @@ func (f *follower) split(text []byte, each func(line []byte)) {
 }
 
 func (f *follower) keep(text []byte) {
-	if f.long || len(f.rest)+len(text) > maxLine {
+	if f.long || len(f.rest)+len(text) > MaxLine {
 		f.rest, f.long = nil, true
 		return
 	}

@@ -9,7 +9,7 @@ type Tail struct {
 // NewTail takes the path of the file, which need not exist.
 func NewTail(path string) *Tail { return &Tail{follow: follower{path: path}} }
 
-// Lines calls each for every new line that is not too long. The line is valid during the call.
+// Lines calls each for every new line, with nil for one that exceeds [MaxLine]. The line is valid during the call.
 func (t *Tail) Lines(each func(line []byte)) error {
 	if !t.isOpen {
 		if err := t.follow.open(nil); err != nil {
@@ -17,11 +17,7 @@ func (t *Tail) Lines(each func(line []byte)) error {
 		}
 		t.isOpen = true
 	}
-	return t.follow.lines(func(line []byte) {
-		if line != nil {
-			each(line)
-		}
-	})
+	return t.follow.lines(each)
 }
 
 // Close releases the file.

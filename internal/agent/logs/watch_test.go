@@ -174,7 +174,7 @@ func TestEachLineIsReadOnce(t *testing.T) {
 		m.expect(5, 2, 1, "a+0 b+0 c+0 r-3+0 d+0 r-4+0 e+0")
 		// A line that is too long, and one behind it.
 		time.Sleep(time.Hour)
-		m.append(m.path, `{"`+strings.Repeat("x", maxLine)+"\n"+use("f"))
+		m.append(m.path, `{"`+strings.Repeat("x", MaxLine)+"\n"+use("f"))
 		m.expect(6, 2, 2, "a+0 b+0 c+0 r-3+0 d+0 r-4+0 e+0 f+0")
 		m.w.follow.close()
 	})

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
@@ -34,12 +35,13 @@ type Device struct {
 	File   string // of the file device
 	// Keep stores whole lines durably, and returns how many bytes it has stored.
 	Keep func(lines []byte) (int, error)
-	// Copy is called with every datagram, unless it is nil. It must neither block nor retain the datagram.
+	// Copy is called with every entry, as one datagram, unless it is nil. It must not block.
 	Copy func(datagram []byte)
 	Log  *slog.Logger
 
 	socket     socket
 	file       *logs.Tail
+	joiner     joiner
 	matcher    matcher
 	isDrained  bool      // the socket was empty at the end of the last batch
 	received   time.Time // the last entry
@@ -77,6 +79,7 @@ func (d *Device) Run(ctx context.Context) error {
 func (d *Device) begin() error {
 	d.socket = socket{fd: d.Socket}
 	d.file = logs.NewTail(d.File)
+	d.joiner.emit = d.take
 	d.compare(time.Now(), 0)
 	return d.resume()
 }
@@ -109,16 +112,21 @@ func (d *Device) receive(now time.Time) (size int, err error) {
 		}
 		size += len(datagram)
 		d.received = now
-		d.matcher.receive(entryOf(datagram), now)
-		if d.Copy != nil {
-			d.Copy(datagram)
-		}
+		d.joiner.receive(datagram, now)
 	}
 	return size, nil
 }
 
+// take handles a whole entry.
+func (d *Device) take(header, entry []byte, at time.Time) {
+	d.matcher.receive(entry, at)
+	if d.Copy != nil {
+		d.Copy(slices.Concat(header, entry, []byte("\n")))
+	}
+}
+
 func (d *Device) interval() time.Duration {
-	if len(d.matcher.waiting) > 0 || len(d.missed) > 0 {
+	if d.joiner.isWaiting() || len(d.matcher.waiting) > 0 || len(d.missed) > 0 {
 		return compareInterval
 	}
 	return idleInterval
@@ -159,9 +167,13 @@ func (d *Device) compare(now time.Time, patience time.Duration) {
 		// A full partition leaves a part of a line, and the next entry that fits continues it.
 		isTorn := lines == 1 && bytes.HasPrefix(line, []byte("{")) && !json.Valid(line)
 		if !isTorn {
+			d.joiner.see(line, now)
 			d.matcher.see(line, now)
 		}
 	})
+	if unfinished := d.joiner.settle(now.Add(-patience)); unfinished > 0 {
+		d.Log.Warn("the server has not finished some audit entries, so the second device drops their fragments", "entries", unfinished)
+	}
 	before := len(d.missed)
 	d.matcher.settle(now.Add(-patience), func(entry []byte) {
 		if !isProbe(entry) {
@@ -169,7 +181,8 @@ func (d *Device) compare(now time.Time, patience time.Duration) {
 		}
 	})
 	if d.isDrained {
-		d.matcher.forget(now.Add(-2 * grace))
+		d.joiner.forget(now.Add(-2 * grace))
+		d.matcher.forget(d.joiner.waitsSince(now).Add(-2 * grace))
 	}
 	if before == 0 {
 		d.keepAt = now.Add(keepInterval)

@@ -165,7 +165,8 @@ func TestKeyIsTheSameInEachFormat(t *testing.T) {
 func FuzzKeyOf(f *testing.F) {
 	f.Add([]byte("<38>vault-audit[7]: " + entry(1, "request", "a")))
 	f.Fuzz(func(t *testing.T, datagram []byte) {
-		k := keyOf(entryOf(datagram))
+		_, text := split(datagram)
+		k := keyOf(text)
 		if k.request != uuid.Nil && !bytes.Contains(bytes.ToLower(datagram), []byte(k.request.String())) {
 			t.Errorf("%q does not contain %s", datagram, k.request)
 		}
@@ -177,6 +178,7 @@ func TestJournalGetsTheEntriesThatWaitedForIt(t *testing.T) {
 	journal := NewJournal(path, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	datagram := []byte("one")
 	journal.Send(datagram)
+	journal.Send(make([]byte, maxQueued/2)) // No socket takes this one.
 	copy(datagram, "two")
 	journal.Send(datagram)
 	ctx, cancel := context.WithCancel(t.Context())

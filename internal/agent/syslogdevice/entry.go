@@ -4,15 +4,17 @@ import (
 	"bytes"
 
 	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/internal/agent/logs"
 )
 
-// entryOf returns the audit entry of a datagram "<PRIORITY>TIME TAG[PID]: ENTRY", without its newline.
-func entryOf(datagram []byte) []byte {
-	_, entry, found := bytes.Cut(datagram, []byte("]: "))
+// split cuts a datagram "<PRIORITY>TIME TAG[PID]: TEXT" before its text, and drops its newline.
+func split(datagram []byte) (header, text []byte) {
+	_, text, found := bytes.Cut(datagram, []byte("]: "))
 	if !found {
-		entry = datagram
+		text = datagram
 	}
-	return bytes.TrimSuffix(entry, []byte("\n"))
+	return datagram[:len(datagram)-len(text)], bytes.TrimSuffix(text, []byte("\n"))
 }
 
 // isProbe reports whether the server has made an entry up, to test a device that it enables. Only that device gets it.
@@ -25,6 +27,7 @@ func isProbe(entry []byte) bool {
 type key struct {
 	request    uuid.UUID // zero: the entry has no id
 	isResponse bool
+	isHuge     bool // The line in the file is too long to be read, so nothing else is known.
 }
 
 // marks are what keyOf looks for in one format. They begin with a rare letter, at which a search stops less often.
@@ -39,6 +42,9 @@ var (
 // hashes the data of a request.
 func keyOf(entry []byte) key {
 	const idLength = 36
+	if entry == nil || len(entry) > logs.MaxLine {
+		return key{isHuge: true}
+	}
 	mark := jsonMarks
 	if bytes.HasPrefix(entry, []byte("<")) {
 		mark = jsonxMarks

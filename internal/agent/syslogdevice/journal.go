@@ -3,9 +3,11 @@ package syslogdevice
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
@@ -71,7 +73,10 @@ func (j *Journal) flush(ctx context.Context) {
 		j.log.Error("the journal lacks audit entries, because journald did not keep up", "entries", dropped)
 	}
 	for i, datagram := range batch {
-		if err := j.deliver(ctx, datagram); err != nil {
+		err := j.deliver(ctx, datagram)
+		if isTooLarge(err) {
+			j.log.Error("the journal lacks an audit entry, because it is larger than a datagram", "bytes", len(datagram))
+		} else if err != nil {
 			j.log.Error("the journal lacks audit entries", "entries", len(batch)-i, "error", err)
 			return
 		}
@@ -85,7 +90,7 @@ func (j *Journal) flush(ctx context.Context) {
 func (j *Journal) deliver(ctx context.Context, datagram []byte) error {
 	for attempt := 1; ; attempt++ {
 		err := j.write(datagram)
-		if err == nil || ctx.Err() != nil {
+		if err == nil || isTooLarge(err) || ctx.Err() != nil {
 			return err
 		}
 		if attempt == 2 {
@@ -94,6 +99,9 @@ func (j *Journal) deliver(ctx context.Context, datagram []byte) error {
 		_ = wait.Sleep(ctx, time.Second) // A last attempt follows the end of the context.
 	}
 }
+
+// isTooLarge reports whether no further attempt can succeed. An entry that came in fragments can have any size.
+func isTooLarge(err error) bool { return errors.Is(err, syscall.EMSGSIZE) }
 
 func (j *Journal) write(datagram []byte) error {
 	if j.conn == nil {

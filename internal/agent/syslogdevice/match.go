@@ -1,6 +1,11 @@
 package syslogdevice
 
-import "time"
+import (
+	"bytes"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/logs"
+)
 
 const (
 	// grace is how long an entry may take to appear in the file. The server writes to its devices in any order.
@@ -60,6 +65,9 @@ func (m *matcher) settle(until time.Time, missed func(entry []byte)) {
 	}
 	m.waiting = waiting
 	m.text = text
+	if cap(text) > logs.MaxLine {
+		m.text = bytes.Clone(text) // A huge entry must not keep its memory.
+	}
 }
 
 func (m *matcher) match(k key) bool {
