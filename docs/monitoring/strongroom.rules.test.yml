@@ -62,7 +62,7 @@ tests:
           - exp_labels: {severity: warning, instance: n3, check: memory-swap-off}
             exp_annotations:
               summary: memory-swap-off has drifted on n3
-              description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node. See imagebuild help drift."
+              description: "The control has failed, or could not be checked, as on a slow server. The node's report says which. If it has failed, find out what changed it before you replace the node. See imagebuild help drift."
       - {alertname: StrongroomDrift, eval_time: 40m}
       - {alertname: StrongroomMixedBaselines, eval_time: 3h}
       - alertname: StrongroomMixedBaselines
@@ -623,6 +623,7 @@ tests:
               description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation. See imagebuild help audit-devices."
 
   # A root token is used on one node, made on another. The counter of a third was already there. A fourth finds a new one.
+  # The search of a fifth times out.
   - interval: 1m
     input_series:
       - {series: 'hostcheck_root_token_uses_total{instance="n1"}', values: '0x5 1x30'}
@@ -631,6 +632,9 @@ tests:
       - {series: 'hostcheck_root_token_made_total{instance="n2"}', values: '0x5 1x30'}
       - {series: 'hostcheck_root_token_uses_total{instance="n3"}', values: '7x35'}
       - {series: 'hostcheck_drift_total{instance="n4", check="api-root-tokens-none"}', values: '0x5 1x30'}
+      - {series: 'hostcheck_check_status{instance="n4", check="api-root-tokens-none", hostcheck_check_status="fail"}', values: '_x6 1x30'}
+      - {series: 'hostcheck_drift_total{instance="n5", check="api-root-tokens-none"}', values: '0x5 1x30'}
+      - {series: 'hostcheck_check_status{instance="n5", check="api-root-tokens-none", hostcheck_check_status="unknown"}', values: '_x6 1x30'}
     alert_rule_test:
       - {alertname: StrongroomRootTokenUsed, eval_time: 5m}
       - alertname: StrongroomRootTokenUsed

@@ -129,7 +129,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.check }} has drifted on {{ or $labels.node $labels.instance }}"
-          description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node. See imagebuild help drift."
+          description: "The control has failed, or could not be checked, as on a slow server. The node's report says which. If it has failed, find out what changed it before you replace the node. See imagebuild help drift."
       - alert: StrongroomUpgradeFellBack
         expr: hostcheck_check_status{check="upgrade-not-fallen-back", hostcheck_check_status="fail"} == 1
         labels: {severity: warning}
@@ -450,9 +450,11 @@ groups:
 
       - alert: StrongroomRootTokenUsed
         # The audit log of Vault 2 does not show that the key holders have completed a root token, but the control finds it.
+        # The control also drifts when its search times out, so it must have failed.
         expr: >-
           increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0
           or sum without (check) (increase(hostcheck_drift_total{check="api-root-tokens-none"}[15m])) > 0
+            and on (instance) max_over_time(hostcheck_check_status{check="api-root-tokens-none", hostcheck_check_status="fail"}[15m]) == 1
         labels: {severity: critical}
         annotations:
           summary: "A root token was used or created on {{ or $labels.node $labels.instance }}"

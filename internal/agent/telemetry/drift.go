@@ -17,7 +17,9 @@ type drift struct {
 	passed map[string]bool
 	// tentative are the controls that have begun to pass while the node was settling, and have not passed since it has.
 	tentative map[string]bool
-	total     *prometheus.CounterVec
+	// unseen are the controls that have been unknown since they last passed. A failure after that is a drift of its own.
+	unseen map[string]bool
+	total  *prometheus.CounterVec
 
 	mu   sync.Mutex
 	new  map[string]int       // by control, since take
@@ -49,6 +51,7 @@ func newDrift() *drift {
 	return &drift{
 		passed:    map[string]bool{},
 		tentative: map[string]bool{},
+		unseen:    map[string]bool{},
 		new:       map[string]int{},
 		last:      map[string]time.Time{},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -64,6 +67,7 @@ func (d *drift) update(doc *report.Document, settling bool) {
 	for _, c := range doc.Controls {
 		switch {
 		case c.Outcome == control.Pass:
+			d.unseen[c.ID] = false
 			if !d.passed[c.ID] {
 				d.passed[c.ID] = true
 				d.tentative[c.ID] = settling && doc.Stage != control.StageBoot
@@ -76,11 +80,19 @@ func (d *drift) update(doc *report.Document, settling bool) {
 			d.passed[c.ID] = false
 		case needsAttention(c.Outcome) && d.passed[c.ID] && !settling:
 			d.passed[c.ID] = false
-			d.total.WithLabelValues(c.ID).Inc()
-			d.mu.Lock()
-			d.new[c.ID]++
-			d.last[c.ID] = time.Now()
-			d.mu.Unlock()
+			d.unseen[c.ID] = c.Outcome == control.Unknown
+			d.count(c.ID)
+		case c.Outcome == control.Fail && d.unseen[c.ID] && !settling:
+			d.unseen[c.ID] = false
+			d.count(c.ID)
 		}
 	}
+}
+
+func (d *drift) count(id string) {
+	d.total.WithLabelValues(id).Inc()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.new[id]++
+	d.last[id] = time.Now()
 }

@@ -34,6 +34,11 @@ func TestDrift(t *testing.T) {
 		{control.Unknown, false, "2"},
 		{control.Pass, false, "2"},
 		{control.Waived, false, "3"},
+		{control.Pass, false, "3"},
+		{control.Unknown, false, "4"},
+		{control.Fail, false, "5"}, // the first look after that finds a change
+		{control.Unknown, false, "5"},
+		{control.Fail, false, "5"},
 	} {
 		e.SetReport(document(to(step.outcome)), step.settling)
 		if want := `hostcheck_drift_total{check="ssh-absent"} ` + step.want + "\n"; !strings.Contains(get(h, "GET", "/metrics").Body.String(), want) {

@@ -96,7 +96,9 @@ func (w *warnings) checkOutbox() {
 }
 
 func (w *warnings) checkControls() {
-	if controls := w.drift.since(w.now.Add(-eventWindow)); len(controls) > 0 {
+	// Autopilot's health changes whenever another member restarts.
+	controls := slices.DeleteFunc(w.drift.since(w.now.Add(-eventWindow)), func(id string) bool { return id == "api-autopilot-healthy" })
+	if len(controls) > 0 {
 		w.add("Drift", "drift", "these controls have stopped passing in the last 15 minutes: %s", strings.Join(controls, ", "))
 	}
 	d := w.Report()
