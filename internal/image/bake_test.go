@@ -404,6 +404,7 @@ func checkRoot(t *testing.T, r Result, cacheDir string) {
 	}
 	checkTrust(t, r, tree)
 	checkNoDay(t, tree)
+	checkNoFileOfHost(t, tree)
 	checkBill(t, r, tree)
 
 	have := map[string]bool{}

@@ -32,7 +32,8 @@ var removedPaths = []string{
 	"/etc/init.d", "/etc/rc0.d", "/etc/rc1.d", "/etc/rc2.d", "/etc/rc3.d", "/etc/rc4.d", "/etc/rc5.d", "/etc/rc6.d", "/etc/rcS.d",
 	"/etc/cron.d", "/etc/cron.daily", "/etc/cron.hourly", "/etc/cron.monthly", "/etc/cron.weekly", "/etc/logrotate.d",
 	"/etc/passwd-", "/etc/group-", "/etc/shadow-", "/etc/gshadow-", "/etc/subuid-", "/etc/subgid-", "/etc/.pwd.lock",
-	"/etc/hostname", "/etc/ssh", "/root/.bash_history", "/root/.cache", "/root/.gnupg", "/root/.ssh",
+	"/etc/hostname", "/etc/.resolv.conf.systemd-resolved.bak", // mmdebstrap's copies of the build machine's files
+	"/etc/ssh", "/root/.bash_history", "/root/.cache", "/root/.gnupg", "/root/.ssh",
 	"/usr/share/doc", "/usr/share/info", "/usr/share/lintian", "/usr/share/locale", "/usr/share/man", "/usr/share/doc-base",
 	"/usr/share/bash-completion", "/usr/share/zsh", "/usr/share/bug", "/usr/share/common-licenses", "/usr/share/perl5", "/usr/share/debconf",
 	"/usr/src",

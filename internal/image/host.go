@@ -22,6 +22,7 @@ import (
 
 // hostTools are the programs that a bake needs on the host, with their Debian packages.
 var hostTools = []struct{ tool, pkg string }{
+	{"hostname", "hostname"},
 	{"mcopy", "mtools"},
 	{"mkfs.vfat", "dosfstools"},
 	{"mksquashfs", "squashfs-tools"},

@@ -45,6 +45,30 @@ func checkNoDay(t *testing.T, tree string) {
 	}
 }
 
+// checkNoFileOfHost looks in /etc for copies of the files that identify the build machine and its network.
+func checkNoFileOfHost(t *testing.T, tree string) {
+	t.Helper()
+	ofHost := map[string]string{}
+	for _, name := range []string{"/etc/resolv.conf", "/etc/hostname", "/etc/machine-id"} {
+		if content, _ := os.ReadFile(name); len(content) > 0 { // A container may lack them.
+			ofHost[string(content)] = name
+		}
+	}
+	err := filepath.WalkDir(filepath.Join(tree, "etc"), func(p string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		content, err := os.ReadFile(p)
+		if name, isCopy := ofHost[string(content)]; isCopy {
+			t.Errorf("%s is the build machine's %s", strings.TrimPrefix(p, tree), name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestLockOfAnotherImage refuses a bake whose lock is of another image, before anything is fetched.
 func TestLockOfAnotherImage(t *testing.T) {
 	spec := smallSpec(t)

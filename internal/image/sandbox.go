@@ -30,7 +30,7 @@ const (
 	workDir    = workParent + "/strongroom"
 )
 
-// sandbox is a mount and a PID namespace, for an ordinary user also a user namespace, with a tmpfs as work directory. The namespaces exist as
+// sandbox is a mount, a PID and a UTS namespace, for an ordinary user also a user namespace, with a tmpfs as work directory. The namespaces exist as
 // long as the keeper process. When it exits, the kernel kills every process in the PID namespace and frees the mounts, so that nothing remains on
 // the host.
 type sandbox struct {
@@ -52,7 +52,7 @@ func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error
 	}
 	b := &sandbox{log: log, ended: make(chan error, 1)}
 	// The keeper is cat: its echo signals that the namespaces are ready, and it exits at end of file.
-	b.keeper = exec.Command("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--", "cat")
+	b.keeper = exec.Command("unshare", "--mount", "--pid", "--uts", "--fork", "--kill-child", "--mount-proc", "--", "cat")
 	b.keeper.Env = toolEnvironment()
 	b.keeper.SysProcAttr = ownProcessGroup() // not interrupted by Ctrl-C in the terminal, which this process handles
 	var stderr bytes.Buffer
@@ -87,6 +87,10 @@ func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error
 	}
 	go func() { b.ended <- b.keeper.Wait() }()
 	if err := b.openWork(cacheDir, need); err != nil {
+		return nil, errors.Join(err, b.close())
+	}
+	// Packages and provisioners write the host's name into their files. This one resolves everywhere.
+	if err := b.run(b.command(context.Background(), "hostname", "localhost")); err != nil {
 		return nil, errors.Join(err, b.close())
 	}
 	return b, nil
@@ -128,7 +132,7 @@ func (b *sandbox) path(elem ...string) string {
 // command returns a command that runs a host tool in the sandbox. Cancelling ctx kills its whole process group.
 func (b *sandbox) command(ctx context.Context, argv ...string) *exec.Cmd {
 	pid := b.keeper.Process.Pid
-	args := []string{"--target", fmt.Sprint(pid), "--mount", fmt.Sprintf("--pid=/proc/%d/ns/pid_for_children", pid)}
+	args := []string{"--target", fmt.Sprint(pid), "--mount", "--uts", fmt.Sprintf("--pid=/proc/%d/ns/pid_for_children", pid)}
 	if os.Geteuid() != 0 {
 		args = append(args, "--user")
 	}

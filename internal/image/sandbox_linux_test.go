@@ -24,4 +24,7 @@ func TestOrdinaryUserGetsASandboxFromAnOldUnshare(t *testing.T) {
 	if owner.Uid != usernstest.FirstUID || owner.Gid != usernstest.FirstGID+65533 {
 		t.Errorf("outside, the file belongs to %d:%d", owner.Uid, owner.Gid)
 	}
+	if name := must.Get(box.output(box.command(t.Context(), "uname", "-n"))); string(name) != "localhost\n" {
+		t.Errorf("the sandbox has the build machine's name %q", name)
+	}
 }
