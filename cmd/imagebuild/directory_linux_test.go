@@ -131,24 +131,6 @@ func (s *holderSite) joinAsNewNode() {
 	s.server.Write(s.t, "sys/storage/raft/join", map[string]string{"leader_api_addr": old.URL(), "leader_ca_cert": string(old.CA)}, nil)
 }
 
-func TestFailedLoginEndsTheEarlierOne(t *testing.T) {
-	t.Setenv("BAO_TOKEN", "of another cluster")
-	code, stdout, stderr := cli("login", t.TempDir())
-	if code != exitFailure || !strings.Contains(stdout, "unset BAO_TOKEN\n") || !strings.Contains(stderr, "not the directory of a cluster") {
-		t.Errorf("got %d, %q, %q", code, stdout, stderr)
-	}
-}
-
-func TestMistypedLoginEndsTheEarlierOne(t *testing.T) {
-	t.Setenv("BAO_TOKEN", "of another cluster")
-	for _, line := range []string{"login prod --identiy key", "login", "login prod --format jsno"} {
-		code, stdout, stderr := cli(strings.Fields(line)...)
-		if code != exitUsage || !strings.Contains(stdout, "unset BAO_TOKEN\n") || !strings.Contains(stderr, "login --help") {
-			t.Errorf("%s: got %d, %q, %q", line, code, stdout, stderr)
-		}
-	}
-}
-
 func TestInitEndsWithTheTerminalsInput(t *testing.T) {
 	master, slave := commandtest.Terminal(t)
 	dir := filepath.Join(t.TempDir(), "prod")

@@ -21,7 +21,7 @@ func newLoginCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login DIR",
 		Short: "Print the environment for the cluster of a directory, with a token",
-		Long: `login prints shell commands that point the server's client at the cluster of a directory.
+		Long: `login prints commands for sh, bash, zsh and fish that point the server's client at the cluster of a directory.
 They use the address of a node, so the cluster's name need not resolve yet. For a lab, they use a port on 127.0.0.1.
 If PATH lacks the server's program, and this computer has the verified one, they add it. If HTTPS_PROXY is set, they add
 the nodes to NO_PROXY. The other commands of imagebuild take DIR, and need no login.
@@ -88,13 +88,19 @@ func loginVariables(c *cobra.Command) ([]string, error) {
 	return append(shell.Variables, "PATH="+strings.Join(path, string(os.PathListSeparator))), nil
 }
 
+// removeVariable works in fish as in the POSIX shells, because nothing shows reliably which shell will read it. fish has
+// no unset. Its universal variables belong to all of the user's shells, so the second line only hides such a value.
+const removeVariable = `command -v unset >/dev/null && unset %[1]s || set --erase --global %[1]s
+! printenv %[1]s >/dev/null || export %[1]s=
+`
+
 func printEnvironment(w io.Writer, format string, variables []string) error {
 	var script strings.Builder
 	unset := []string{}
 	for _, name := range credentials.Superseded() {
 		if _, isSet := os.LookupEnv(name); isSet {
 			unset = append(unset, name)
-			fmt.Fprintf(&script, "unset %s\n", name)
+			fmt.Fprintf(&script, removeVariable, name)
 		}
 	}
 	set := map[string]string{}
