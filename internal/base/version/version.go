@@ -9,7 +9,7 @@ import (
 
 // Development is the version of a program that carries neither a version nor a revision. It repeats the newest heading of
 // CHANGELOG.md, which a package cannot embed from here. A test compares the two.
-const Development = "0.6.0-dev"
+const Development = "0.7.0-dev"
 
 // Of returns the version that the linker has set, or else the one that Go has recorded: of the module for `go install MODULE@VERSION`, of the commit for a
 // build in a checkout. It is a semantic version that Packer accepts of a plugin, as tools/version prints it.
