@@ -12,7 +12,6 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	awscloud "github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 )
 
@@ -22,10 +21,7 @@ func hasCode(err error, code string) bool {
 }
 
 func (c *client) s3() *s3.Client {
-	return s3.NewFromConfig(c.config, func(o *s3.Options) {
-		o.DisableLogOutputChecksumValidationSkipped = true
-		o.APIOptions = append(o.APIOptions, awscloud.LeaveAcceptEncodingUnsigned)
-	})
+	return s3.NewFromConfig(c.config, func(o *s3.Options) { o.DisableLogOutputChecksumValidationSkipped = true })
 }
 
 // CreateStore relies on S3 to encrypt a new bucket, and to block public access.
