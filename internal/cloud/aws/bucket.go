@@ -37,13 +37,13 @@ type Bucket struct {
 func NewS3Client(o s3.Options) *s3.Client {
 	o.RequestChecksumCalculation = sdk.RequestChecksumCalculationWhenRequired
 	o.ResponseChecksumValidation = sdk.ResponseChecksumValidationWhenRequired
-	o.APIOptions = append(o.APIOptions, smithyhttp.AddContentChecksumMiddleware, LeaveAcceptEncodingUnsigned)
+	o.APIOptions = append(o.APIOptions, smithyhttp.AddContentChecksumMiddleware, leaveAcceptEncodingUnsigned)
 	return s3.New(o)
 }
 
-// LeaveAcceptEncodingUnsigned makes an S3 client set that header after it has signed a request. Google's front end and some
+// leaveAcceptEncodingUnsigned makes an S3 client set that header after it has signed a request. Google's front end and some
 // proxies change the header before the store checks the signature, and no store requires that it is signed.
-func LeaveAcceptEncodingUnsigned(stack *middleware.Stack) error {
+func leaveAcceptEncodingUnsigned(stack *middleware.Stack) error {
 	setHeader, err := stack.Finalize.Remove("DisableAcceptEncodingGzip")
 	if err != nil {
 		return err
