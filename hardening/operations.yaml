@@ -100,7 +100,7 @@ controls:
               /run/hostcheck/{operation,recoveries}.lock rwk,
               /run/hostcheck/{.partial-*,clock-request.json,generate-root,own-init,recovery-mode,snapshot-requested,trial.json} rw,
               /var/lib/hostcheck/ r,
-              /var/lib/hostcheck/{.partial-*,former,held,kept-config.json,machine,member,members.json,node-id,recoveries.json,resetting,retired} rw,
+              /var/lib/hostcheck/{.partial-*,former,held,kept-config.json,machine,member,members.json,node-id,recoveries.json,resetting,retired,sealed-*} rw,
               /var/lib/hostcheck/bootstrap{,/,/**} rw,
               ${server.config} rw,
               ${server.run}/.partial-* rw,

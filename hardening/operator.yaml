@@ -102,7 +102,7 @@ controls:
               /run/hostcheck-audit/outbox.json r,
               /run/hostcheck-unseal/state.json r,
               /run/systemd/private rw,
-              /run/hostcheck/{configure-error,node.json,report.json,tls/tls.crt} r,
+              /run/hostcheck/{configure-error,node.hcl,node.json,operator/settings.json,report.json,server.sha256,tls/tls.crt} r,
               /var/lib/hostcheck/{members.json,node-id,recoveries.json,slots/state.json} r,
               # The addresses of the network ports.
               /sys/class/net/ r,

@@ -21,7 +21,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"operator-binding", "rebind", "audit-syslog", "journal-scrub",
 		"operator-archive", "operator-control", "operator-logs", "operator-probe", "operator-stage", "operator-status", "operator-support",
 		"outbound", "raft-data", "return", "run", "secrets-key", "seed", "seed-move", "slot", "slot accept", "slot give-up", "slot start",
-		"operator-remember", "self-unseal", "set-time",
+		"operator-remember", "seal-hold", "self-unseal", "set-time",
 	}
 	commandtest.Conventions(t, root(), append(changeNothing, onlyForUnits...))
 }

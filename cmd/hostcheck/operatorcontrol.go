@@ -33,7 +33,7 @@ func changeCommands() []*cobra.Command {
 	})
 	return []*cobra.Command{
 		control, stageCommand(), archiveCommand(), rememberCommand(), selfUnsealCommand(),
-		bindingWorkerCommand(), rebindCommand(), raftCommand(), returnCommand(),
+		bindingWorkerCommand(), rebindCommand(), raftCommand(), returnCommand(), sealHoldCommand(),
 	}
 }
 
@@ -98,6 +98,23 @@ func returnCommand() *cobra.Command {
 				fmt.Println("the cluster has gone on without this node, so its server stays down: run imagebuild node recover")
 			}
 			return nil
+		},
+	}
+}
+
+// sealHoldCommand leaves the gate open. /livez would fail otherwise, and a cloud could destroy the machines of a sealed cluster.
+func sealHoldCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:    "seal-hold",
+		Short:  "Fail if a start would lift a deliberate seal (ExecCondition= of the server)",
+		Args:   cobra.NoArgs,
+		Hidden: true,
+		RunE: func(*cobra.Command, []string) error {
+			if !nodestatus.IsHeldDown("/", worker.NodeIDAt("/")) {
+				return nil
+			}
+			return &exit{exitFail, hints.With(errors.New("the server stays down, because it was sealed on purpose"),
+				"an admin lifts the seal with imagebuild node restart: see imagebuild help deliberate-seal")}
 		},
 	}
 }

@@ -83,6 +83,9 @@ func (f *changeFlags) planFor(c *cobra.Command, nodes []*nodeclient.Node, action
 			continue
 		}
 		plan.Step("%s %s.", action, describeMember(m))
+		if m.Result.SealHeld {
+			plan.Warn("%s was SEALED ON PURPOSE. imagebuild node restart lifts that seal, and no other change does.", m.Node.Address)
+		}
 		if m.Result.LostByStop {
 			plan.Warn("On %s, %s. Leave this node out, and reset it when the other members have a leader.", m.Node.Address, messages.LostByStopReason)
 		}

@@ -20,7 +20,8 @@ func newNodeRestartCommand() *cobra.Command {
 	const what = "the selected nodes: restarts their servers, one at a time"
 	return turnCommand(operator.Restart, what, "Restart the server of", &cobra.Command{
 		Short: "Restart the server, if the cluster can lose it",
-		Long:  "restart restarts Vault or OpenBao. The gate checks the host before the server starts again." + inTurnHelp,
+		Long: `restart restarts Vault or OpenBao. The gate checks the host before the server starts again. With auto-unseal, it also
+lifts a deliberate seal, which requires the role admin.` + inTurnHelp,
 		Example: `  imagebuild node restart --node 10.0.1.11
   imagebuild node restart prod --all`,
 	})
@@ -47,7 +48,8 @@ func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Comman
 		if err := f.confirm(c, nodes, action); err != nil {
 			return err
 		}
-		changes, err := f.runner(c).InTurn(c.Context(), nodes, nodeops.Turn{Operation: operation, RiskQuorum: f.riskQuorum})
+		turn := nodeops.Turn{Operation: operation, RiskQuorum: f.riskQuorum, LiftsSeal: operation == operator.Restart}
+		changes, err := f.runner(c).InTurn(c.Context(), nodes, turn)
 		if err != nil {
 			return err
 		}

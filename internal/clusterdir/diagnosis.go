@@ -95,7 +95,7 @@ func (v View) Diagnose(dir Directory) Diagnosis {
 func (v View) hasNothingToJoin(d Diagnosis) bool {
 	isWaiting := func(n Node) bool {
 		bootstraps := slices.ContainsFunc(n.Status.Units, func(u operator.UnitStatus) bool { return u.Name == operator.BootstrapUnit })
-		return bootstraps || n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
+		return bootstraps || n.IsSealedOnPurpose() || n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
 	}
 	return !v.Serves() && (d.ExplainsOutage() || slices.ContainsFunc(v.Select(Node.Answers), isWaiting))
 }

@@ -26,7 +26,7 @@ func (v View) holdTasks(dir Directory) []Task {
 	return []Task{task}
 }
 
-// CheckNoneIsHeld returns [Pending] while a server is sealed on purpose. A restart or a replacement could undo that seal.
+// CheckNoneIsHeld returns [Pending] while a server is sealed on purpose. A replacement could undo that seal.
 func (v View) CheckNoneIsHeld(dir Directory) error {
 	if len(v.sealedOnPurpose()) == 0 {
 		return nil

@@ -83,7 +83,7 @@ func (o observation) history() revision.History { return o.lock.storedHistory().
 
 // waitsWithData reports whether a node has a cluster's data, and does not serve it.
 func waitsWithData(n clusterdir.Node) bool {
-	return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
+	return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) || n.IsSealedOnPurpose()
 }
 
 // acceptsServer tells a foreign node whose cluster may be in use from one that a stranger has initialised.

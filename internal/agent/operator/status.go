@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/node/timekeeper"
@@ -34,6 +35,8 @@ type NodeStatus struct {
 	MACs []string `json:"macs,omitempty"`
 
 	ConfigDigest string `json:"config_sha256,omitempty"` // of the node.hcl in effect
+	// InForce is empty below the feature level SafeForTeams.
+	InForce InForce `json:"in_force,omitzero"`
 	// ConfigureError is why the last attempt to apply node.hcl has failed.
 	ConfigureError string `json:"configure_error,omitempty"`
 	// ConfigureMessage and ConfigureHint are its two parts. A node of 0.5.0 sends neither.
@@ -78,6 +81,13 @@ type NodeStatus struct {
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
 	Problems []string `json:"problems,omitempty"`
+}
+
+// InForce is what a client must know about a node's settings before it replaces them.
+type InForce struct {
+	// Revoked are the serial numbers that the node refuses, including those of a reload that has failed.
+	Revoked     []string            `json:"revoked,omitempty"`
+	Credentials credential.Versions `json:"credential_versions,omitempty"`
 }
 
 // Warning is the condition of an alert that the other fields of the status do not show.
@@ -151,7 +161,8 @@ type ServerStatus struct {
 	AppliedIndex   uint64 `json:"applied_index,omitempty"`
 	// Unseal is set while the server waits for key holders.
 	Unseal *UnsealStatus `json:"unseal,omitempty"`
-	// Held means that the server was sealed while it ran, and has not been unsealed since. See [NodeStatus.IsSealedOnPurpose].
+	// Held means that the server was sealed while it ran, and is still sealed, or down so that it cannot unseal itself.
+	// See [NodeStatus.IsSealedOnPurpose].
 	Held bool `json:"held,omitempty"`
 	// RefusesShares means that the server needs key shares to start, and takes none because it has seemed removed once.
 	RefusesShares bool `json:"refuses_shares,omitempty"`
@@ -171,7 +182,7 @@ func (s ServerStatus) StateInWords() string {
 // IsSealedOnPurpose reports whether the server is held. Of the nodes of 0.5.0, only those that unseal themselves know.
 func (s NodeStatus) IsSealedOnPurpose() bool {
 	tpmIsHeld := s.SelfUnseal != nil && s.SelfUnseal.Condition == unsealstate.Held
-	return s.Server.State == ServerSealed && (s.Server.Held || tpmIsHeld)
+	return s.Server.Held || s.Server.State == ServerSealed && tpmIsHeld
 }
 
 // UnsealStatus counts the shares that a sealed server has been given.

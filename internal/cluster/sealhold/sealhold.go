@@ -1,5 +1,5 @@
 // Package sealhold makes vault operator seal outlast restarts. A server that was sealed while it ran is held until
-// somebody unseals it, and nothing gives it a key share by itself.
+// somebody lifts the seal. Nothing gives it a key share by itself, and it is not started if its start would unseal it.
 package sealhold
 
 import (
@@ -10,12 +10,24 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // Mark is the path of a file that exists while a server is held. The file is empty and needs no lock, so that neither a
 // full disk nor a slow TPM keeps a seal from being recorded.
 type Mark string
+
+// Of returns the mark of a node whose files are below root. Its name contains the node's id, so that a reset ends the hold.
+func Of(root, nodeID string) Mark {
+	return Mark(filepath.Join(root, cluster.DefaultStateDir, "sealed-"+nodeID))
+}
+
+// ForbidsStart reports whether a server with this type of seal is held, and would unseal itself if it started.
+func (m Mark) ForbidsStart(seal string) bool { return seal != "shamir" && m.Exists() }
+
+// Lift ends the hold. The server must not run, or a [Watch] would set the mark again.
+func (m Mark) Lift() error { return m.set(false) }
 
 // Exists needs no permission for the file.
 func (m Mark) Exists() bool {

@@ -150,6 +150,8 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 	case u.Session.Recoveries().Excludes(t.Status.NodeID):
 		t.Err = errLeftOut
 	case t.Err != nil, isUnsealed(t.Status) && !u.Stays && !u.wouldEnrol(t.Status):
+	case t.Status.IsSealedOnPurpose() && state == operator.ServerDown:
+		t.Err = hints.With(errors.New("the server stays down, because it was sealed on purpose"), "an admin lifts the seal with imagebuild node restart")
 	case t.Status.IsSealedOnPurpose() && u.Stays:
 		// Its holder confirms it now, for the restarts after somebody has lifted the seal.
 		t.Err = cmp.Or(u.prepare(ctx, t), errHeld)

@@ -71,7 +71,7 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 // isStarting reports whether a node's server is down or has yet to join, as after each boot, and the node knows of no fault.
 func isStarting(s operator.NodeStatus) bool {
 	isEarly := s.Server.State == operator.ServerDown || s.Server.State == operator.ServerUninitialized
-	return isEarly && !s.IsLocked() && len(readiness.Causes(&s)) == 0
+	return isEarly && !s.IsLocked() && !s.IsSealedOnPurpose() && len(readiness.Causes(&s)) == 0
 }
 
 // reportChanges updates said, which contains the last sentence about each address.

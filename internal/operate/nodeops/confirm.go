@@ -32,8 +32,15 @@ func intended(c cluster.Condition) bool {
 	return c.Serves() || c == cluster.AwaitsKeys || c == cluster.Uninitialized
 }
 
-// keptDown reports whether a mark closes the node's gate, so that waiting for its server is of no use.
-func keptDown(s messages.Survey) bool { return s.Held || s.Resetting }
+// keptDown reports whether a mark keeps the node's server from starting, so that waiting for it is of no use.
+func keptDown(s messages.Survey) bool { return s.Held || s.Resetting || s.SealHeld }
+
+func keptDownError(s messages.Survey) error {
+	if s.Held || s.Resetting {
+		return hints.With(errors.New("an unfinished recovery or reset keeps the server down"), "run imagebuild node recover")
+	}
+	return hints.With(errors.New("the server is held, because it was sealed on purpose"), "see imagebuild help deliberate-seal")
+}
 
 // confirmAll turns each change into a failure unless its server is now seen in an intended condition.
 func (r Runner) confirmAll(ctx context.Context, changes []Change) []Change {
@@ -49,7 +56,7 @@ func (r Runner) confirmAll(ctx context.Context, changes []Change) []Change {
 func (r Runner) confirm(ctx context.Context, c Change, wanted func(cluster.Condition) bool) Change {
 	s, err := r.await(ctx, c.Node, func(s messages.Survey) bool { return wanted(s.Condition) || keptDown(s) })
 	if err == nil && !wanted(s.Condition) {
-		err = hints.With(errors.New("an unfinished recovery or reset keeps the server down"), "run imagebuild node recover")
+		err = keptDownError(s)
 	}
 	c.Result.Condition = s.Condition
 	if err != nil {

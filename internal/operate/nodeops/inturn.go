@@ -16,6 +16,8 @@ import (
 type Turn struct {
 	Operation  string
 	RiskQuorum bool
+	// LiftsSeal lets a restart start the servers that were sealed on purpose.
+	LiftsSeal bool
 	// Parameters returns the operation's parameters; nil: they are the StopParameters.
 	Parameters func(messages.StopParameters) any
 	// Change changes one node, if that takes more than one request; nil: it does not. It returns when the node answers
@@ -95,6 +97,7 @@ func skipped(members []Member) []Change {
 // runStep changes one node, and waits until nothing is worse than before.
 func (r Runner) runStep(ctx context.Context, t Turn, v NodeStep) Change {
 	v.Stop = messages.StopParameters{RiskQuorum: t.RiskQuorum, Witnesses: witnesses(ctx, v)}
+	v.Stop.LiftSeal = t.LiftsSeal && v.Result.SealHeld
 	c := r.change(ctx, t, v)
 	if c.Err != nil {
 		return c
@@ -152,11 +155,12 @@ func (r Runner) reboot(ctx context.Context, v NodeStep) Change {
 // asBefore reports whether the server is no worse in a condition than it was before its change.
 func (v NodeStep) asBefore(now cluster.Condition) bool {
 	before := v.Result.Condition
+	staysHeld := v.Result.SealHeld && !v.Stop.LiftSeal
 	switch {
 	case before.Serves():
 		waitsForHolders := v.Last && now == cluster.AwaitsKeys // No further node depends on them.
 		return now.Serves() || waitsForHolders
-	case before == cluster.Down:
+	case before == cluster.Down, staysHeld:
 		return true
 	case before == cluster.Sealed:
 		return now != cluster.Down

@@ -48,6 +48,19 @@ func (k *task) changeSeal() {
 	k.resolveHostName() // The restore test uses the key service.
 	k.types(upProd+"; imagebuild snapshot take prod --yes", "has restored the backup, and decrypted it")
 	k.types("imagebuild lab kill prod --yes; "+upProd, "serves with 3 of 3 nodes") // No holder takes part.
+	k.sealThroughPowerCut()
+}
+
+func (k *task) sealThroughPowerCut() {
+	active := k.activeNode()
+	isHeld := "imagebuild status prod | grep -E '^" + active + " .* %s .held'"
+	k.types(loginProd + "vault operator seal")
+	k.repeats(fmt.Sprintf(isHeld, "sealed"))
+	k.types(fmt.Sprintf("imagebuild lab kill prod %[1]s --yes; imagebuild lab start prod %[1]s --yes", active))
+	k.repeats(fmt.Sprintf(isHeld, "down"))
+	k.types("! "+upProd, "sealed the server on purpose")
+	k.types("imagebuild node restart prod --yes --node "+active, "lifted the seal")
+	k.types(upProd, "serves with 3 of 3 nodes")
 }
 
 // resolveHostName gives the later scripts the line in /etc/hosts that the page on the lab asks for.

@@ -167,6 +167,7 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 		s.APIAddr = j.Identity.APIAddr
 		s.ConfigDigest = j.Identity.ConfigDigest
 	}
+	s.SealHeld = n.isSealHeld()
 	s.AwaitsVerdicts = true
 	s.LostByStop = own.LostByStop
 	s.Credentials = new(credential.ReadState(n.Root))

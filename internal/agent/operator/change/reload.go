@@ -173,7 +173,9 @@ func (r *reloading) apply(ctx context.Context) error {
 	switch {
 	case r.Move != "":
 		r.summary += ", and stopped " + r.Server.Name
-	case r.notHeld() != nil:
+	case r.isSealHeld():
+		r.summary += "; the server is held, and gets its new settings when imagebuild node restart lifts the seal"
+	case r.gateNotHeld() != nil:
 		r.summary += "; the server is held down"
 	case !running && r.before.condition == cluster.Down:
 		// A server that was down before is no evidence against the new file, which may be one of several fixes.

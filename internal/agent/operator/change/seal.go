@@ -3,9 +3,13 @@ package change
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/cluster/sealhold"
 	"github.com/strongroom/strongroom/internal/vault/sealhealth"
 )
 
@@ -44,3 +48,33 @@ func (r *reloading) restartServer(ctx context.Context) error {
 }
 
 var errOnlyNewSealWorks = errors.New("the server goes on running with the new seal, because the previous one would leave it sealed")
+
+// isSealHeld reports whether the server's unit skips its start, because the server was sealed on purpose.
+func (n *Node) isSealHeld() bool {
+	j, unconfigured := n.Joiner()
+	return unconfigured == nil && sealhold.Of(n.Root, j.Identity.NodeID).ForbidsStart(j.Identity.Seal)
+}
+
+func sealHeldError() error {
+	return operator.Errorf(operator.Refused, "an admin lifts the seal with imagebuild node restart: see imagebuild help deliberate-seal",
+		"the server is held, because it was sealed on purpose")
+}
+
+// liftSeal restarts a server that is held, which then unseals itself.
+func (o *operation) liftSeal(ctx context.Context, p messages.StopParameters) (string, error) {
+	if !p.LiftSeal {
+		return "", sealHeldError()
+	}
+	if err := o.adminOnly("lift a deliberate seal"); err != nil {
+		return "", err
+	}
+	liftAndStart := func(ctx context.Context) error {
+		err := sealhold.Of(o.Root, o.call.Node.NodeID).Lift()
+		hasOldProfile := errors.Is(err, fs.ErrPermission) // The unit of such a hardened host starts despite the mark.
+		if err != nil && !hasOldProfile {
+			return fmt.Errorf("lift the seal: %w", err)
+		}
+		return o.start(ctx)
+	}
+	return "lifted the seal, and restarted " + o.Server.Name, o.cycle(ctx, p, liftAndStart)
+}

@@ -7,15 +7,20 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/cluster/sealhold"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -61,4 +66,38 @@ func TestServerIsNotStoppedWhileItsSealFails(t *testing.T) {
 
 	challengeStatus.Store(http.StatusOK)
 	s.expect(operator.Admin, nodeops.Upgrade{RiskQuorum: true}, "upgraded, and permanent", "node-1")
+}
+
+func TestOnlyTheRestartOfAnAdminLiftsADeliberateSeal(t *testing.T) {
+	noServer := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(noServer.Close)
+	s := newSlottedSite(t, 1)
+	m := s.machines[0]
+	m.node.Limits.Back = m.node.Limits.Pace
+	m.node.Joiner = func() (*cluster.Joiner, error) {
+		id := node.Identity{NodeID: "node-1", Seal: "transit"}
+		return cluster.New(cluster.Options{Identity: id, Local: noServer.URL, Log: slog.New(slog.DiscardHandler)}), nil
+	}
+	mark := sealhold.Of(m.node.Root, "node-1")
+	must.NoError(t, os.MkdirAll(filepath.Dir(string(mark)), 0o755))
+	must.NoError(t, os.WriteFile(string(mark), nil, 0o600))
+	restart := func(role operator.Role, liftsSeal bool) string {
+		r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Minute, Pace: 10 * time.Millisecond}
+		turn := nodeops.Turn{Operation: operator.Restart, LiftsSeal: liftsSeal}
+		return hints.Render(must.Get(r.InTurn(t.Context(), []*nodeclient.Node{s.Client(m.api, role)}, turn))[0].Err)
+	}
+
+	s.expect(operator.Admin, nodeops.Upgrade{RiskQuorum: true}, "sealed on purpose", "")
+	if got := restart(operator.Admin, false); !strings.Contains(got, "sealed on purpose") {
+		t.Errorf("a restart for another purpose: %s", got)
+	}
+	if got := restart(operator.Operator, true); !strings.Contains(got, "only an admin") {
+		t.Errorf("the restart of an operator: %s", got)
+	}
+	if !mark.Exists() || m.restarted {
+		t.Fatal("the seal was lifted")
+	}
+	if got := restart(operator.Admin, true); mark.Exists() || !m.restarted {
+		t.Errorf("the restart of an admin has not lifted the seal: %s", got)
+	}
 }

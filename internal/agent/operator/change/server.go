@@ -57,6 +57,12 @@ func (n *Node) start(ctx context.Context) error {
 	if err := n.Units.Run(ctx, n.Server.Unit); err != nil {
 		return hints.With(err, "imagebuild node status shows whether the gate is closed, and imagebuild node logs shows why")
 	}
+	if !n.isSealHeld() {
+		return nil
+	}
+	if running, _ := n.Units.Running(ctx, n.Server.Unit); !running { // For systemd, a skipped start is a success.
+		return sealHeldError()
+	}
 	return nil
 }
 
@@ -223,8 +229,19 @@ func (o *operation) cycleWith(ctx context.Context, pause pauser, p messages.Stop
 	return nil
 }
 
-// notHeld refuses an operation that would start a server whose gate a mark has closed.
+// notHeld refuses an operation that would start a server which a mark keeps down.
 func (n *Node) notHeld() error {
+	if err := n.gateNotHeld(); err != nil {
+		return err
+	}
+	if n.isSealHeld() {
+		return sealHeldError()
+	}
+	return nil
+}
+
+// gateNotHeld is [Node.notHeld] for the marks that close the gate.
+func (n *Node) gateNotHeld() error {
 	switch {
 	case n.has(node.ResetPath):
 		return operator.Errorf(operator.Refused, "run imagebuild node reset again", "a reset of this node has not finished")
@@ -236,7 +253,7 @@ func (n *Node) notHeld() error {
 }
 
 func (o *operation) restart(ctx context.Context, p messages.StopParameters) (string, error) {
-	if err := errors.Join(o.permit(p), o.notHeld()); err != nil {
+	if err := errors.Join(o.permit(p), o.gateNotHeld()); err != nil {
 		return "", err
 	}
 	if err := o.notInRecoveryMode(); err != nil {
@@ -246,6 +263,9 @@ func (o *operation) restart(ctx context.Context, p messages.StopParameters) (str
 		if err := cluster.ExpectCluster(o.path(cluster.DefaultStateDir), o.call.Node.NodeID, p.Restored); err != nil {
 			return "", err
 		}
+	}
+	if o.isSealHeld() {
+		return o.liftSeal(ctx, p)
 	}
 	return "restarted " + o.Server.Name, o.cycle(ctx, p, o.start)
 }

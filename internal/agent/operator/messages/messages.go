@@ -39,6 +39,8 @@ type Survey struct {
 	// These two are always true. Without them, imagebuild 0.5.0 would reload without a trial, and reset without a copy.
 	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
 	KeepsCopies    bool `json:"keeps_copies,omitempty"`
+	// SealHeld means that the server was sealed on purpose, and does not start without [StopParameters.LiftSeal].
+	SealHeld bool `json:"seal_held,omitempty"`
 	// LostByStop is as in [cluster.LocalState].
 	LostByStop bool `json:"lost_by_stop,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
@@ -65,6 +67,8 @@ type StopParameters struct {
 	// Restored is the id of a cluster that the client has restored on the node, which accepts it after a restart. It
 	// requires the feature level SafeDefaults.
 	Restored string `json:"restored_cluster,omitempty"`
+	// LiftSeal lets a restart start a server that was sealed on purpose. It is only for a node that reports [Survey.SealHeld].
+	LiftSeal bool `json:"lift_seal,omitempty"`
 }
 
 // Action is one part of a recovery.

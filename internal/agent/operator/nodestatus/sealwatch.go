@@ -10,11 +10,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/sealhold"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -26,9 +28,21 @@ const (
 	unsealedPath = "/run/hostcheck/unsealed"
 )
 
-// holdOf has the node's id in its name, so that a reset ends the hold.
-func holdOf(root, nodeID string) sealhold.Mark {
-	return sealhold.Mark(filepath.Join(root, cluster.DefaultStateDir, "sealed-"+nodeID))
+// IsHeldDown reports whether the server of the node at root must not start, because it was sealed on purpose.
+func IsHeldDown(root, nodeID string) bool {
+	id, _ := agent.ReadIdentity(filepath.Join(root, node.IdentityPath)) // An unknown seal may be one that unseals itself.
+	return sealhold.Of(root, nodeID).ForbidsStart(id.Seal)
+}
+
+// isHeld reports whether a seal on purpose explains the state of the server.
+func isHeld(root string, s operator.NodeStatus) bool {
+	switch s.Server.State {
+	case operator.ServerSealed:
+		return sealhold.Of(root, s.NodeID).Exists()
+	case operator.ServerDown:
+		return IsHeldDown(root, s.NodeID)
+	}
+	return false
 }
 
 // SealWatch records that the server was sealed on purpose.
@@ -82,7 +96,7 @@ func (w *SealWatch) Look(ctx context.Context) {
 	}
 	own, err := worker.NodeAt(w.root)
 	if err == nil {
-		err = w.watch.Look(ctx, holdOf(w.root, own.NodeID))
+		err = w.watch.Look(ctx, sealhold.Of(w.root, own.NodeID))
 	}
 	if err != nil && w.failure == nil {
 		w.log.Error("cannot record whether the server was sealed on purpose", "error", err)

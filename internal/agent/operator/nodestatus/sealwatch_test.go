@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/cluster/sealhold"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -58,7 +60,7 @@ func (n *sealable) restartServer() {
 
 func (n *sealable) isHeld() bool {
 	n.watch.Look(n.t.Context())
-	return holdOf(n.root, "first").Exists()
+	return sealhold.Of(n.root, "first").Exists()
 }
 
 func TestOnlyASealOnPurposeIsHeld(t *testing.T) {
@@ -98,11 +100,29 @@ func TestHoldOutlastsARestartUntilTheServerIsUnsealed(t *testing.T) {
 	if !n.isHeld() {
 		t.Error("a restart has ended the hold")
 	}
-	if holdOf(n.root, "after-a-reset").Exists() {
+	if sealhold.Of(n.root, "after-a-reset").Exists() {
 		t.Error("the hold outlasts a reset")
 	}
 	n.sealed.Store(false)
 	if n.isHeld() {
 		t.Error("the hold outlasts an unseal")
+	}
+}
+
+func TestHeldServerStaysDownOnlyIfItWouldUnsealItself(t *testing.T) {
+	for seal, staysDown := range map[string]bool{"transit": true, "awskms": true, "shamir": false} {
+		n := newSealable(t)
+		n.write(node.IdentityPath, fmt.Sprintf(`{"node_id": "first", "seal": %q}`, seal))
+		down := operator.NodeStatus{Node: operator.Node{NodeID: "first"}, Server: operator.ServerStatus{State: operator.ServerDown}}
+		n.isHeld()
+		if IsHeldDown(n.root, "first") || isHeld(n.root, down) {
+			t.Errorf("%s: a server that nobody has sealed stays down", seal)
+		}
+		n.sealed.Store(true)
+		n.isHeld()
+		down.Server.Held = isHeld(n.root, down)
+		if got := IsHeldDown(n.root, "first"); got != staysDown || down.IsSealedOnPurpose() != staysDown {
+			t.Errorf("%s: stays down: %t, with the status %+v", seal, got, down.Server)
+		}
 	}
 }

@@ -31,6 +31,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 // Reader reads the status of a node.
@@ -57,6 +59,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	s.Problems = readParts(ctx, &s, []part{
 		{"node.hcl", r.configuration}, {"gate", r.gate}, {"certificate", r.certificate}, {"disks", r.disks},
 		{"slots", r.slots}, {"recoveries", r.recoveries}, {"audit log", r.auditLog},
+		{"revocations", r.revocations}, {"credentials", r.credentials},
 	})
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -66,7 +69,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 		s.Server.State = operator.ServerRemoved
 	}
 	s.SelfUnseal = unsealstate.Of(r.Root)
-	s.Server.Held = s.Server.State == operator.ServerSealed && holdOf(r.Root, s.NodeID).Exists()
+	s.Server.Held = isHeld(r.Root, s)
 	r.completeMembers(&s)
 	if s.Server.State != operator.ServerActive { // The server has forgotten them.
 		s.Shares.Ceremonies = nil
@@ -115,6 +118,33 @@ func (r Reader) configuration(_ context.Context, s *operator.NodeStatus) error {
 	id, err := agent.ReadIdentity(r.path(node.IdentityPath))
 	s.Cluster, s.APIAddr, s.ConfigDigest = id.ClusterName, id.APIAddr, id.ConfigDigest
 	return errors.Join(unlessAbsent(failureErr), unlessAbsent(err))
+}
+
+func (r Reader) revocations(_ context.Context, s *operator.NodeStatus) error {
+	content, err := text.ReadFile(r.path(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)))
+	if err != nil {
+		return unlessOutOfReach(err)
+	}
+	settings, err := node.ParseOperatorSettings(content)
+	s.InForce.Revoked = settings.Block.Revoked
+	return err
+}
+
+func (r Reader) credentials(_ context.Context, s *operator.NodeStatus) error {
+	nodeHCL, _ := configure.Current(r.Root)
+	if versions := credential.VersionsIn(nodeHCL); len(versions) > 0 {
+		s.InForce.Credentials = versions
+	}
+	return nil
+}
+
+// unlessOutOfReach is [unlessAbsent] for a file that the AppArmor profile of an earlier hardening denies. No directory
+// describes such a host.
+func unlessOutOfReach(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return unlessAbsent(err)
 }
 
 func (r Reader) gate(_ context.Context, s *operator.NodeStatus) error {

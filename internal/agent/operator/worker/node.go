@@ -25,10 +25,14 @@ func NodeAt(root string) (operator.Node, error) {
 	if err != nil {
 		return operator.Node{}, fmt.Errorf("cannot read the boot id: %w", err)
 	}
-	n := operator.Node{NodeID: operator.NoNodeID, BootID: strings.TrimSpace(string(boot))}
+	return operator.Node{NodeID: NodeIDAt(root), BootID: strings.TrimSpace(string(boot))}, nil
+}
+
+// NodeIDAt returns the id of the node whose files are below root, or [operator.NoNodeID].
+func NodeIDAt(root string) string {
 	content, _ := os.ReadFile(filepath.Join(root, nodeIDPath)) // a broken disk must not end the API
 	if id := strings.TrimSpace(string(content)); len(id) <= 128 && names.IsName(id) {
-		n.NodeID = id
+		return id
 	}
-	return n, nil
+	return operator.NoNodeID
 }
