@@ -23,17 +23,25 @@ type Operator struct {
 	Revoked []string `json:"revoked,omitempty" hcl:"revoked,optional" format:"line"`
 }
 
-// check accepts a serial number as openssl and Vault print it.
+// ParseSerial accepts a serial number as openssl and Vault print it, and returns it as in [Operator.Revoked].
+func ParseSerial(text string) (_ string, valid bool) {
+	digits := strings.NewReplacer(":", "", "-", "").Replace(strings.TrimPrefix(text, "0x"))
+	serial, ok := new(big.Int).SetString(digits, 16)
+	if !ok || len(digits) > 42 {
+		return "", false
+	}
+	return serial.Text(16), true
+}
+
 func (o *Operator) check(at *hclfile.Block) {
 	for i, text := range o.Revoked {
-		digits := strings.NewReplacer(":", "", "-", "").Replace(strings.TrimPrefix(text, "0x"))
-		serial, ok := new(big.Int).SetString(digits, 16)
-		if !ok || len(digits) > 42 {
+		serial, valid := ParseSerial(text)
+		if !valid {
 			at.Fail(at.Element("revoked", i), "openssl x509 -noout -serial -in FILE prints it after the equals sign",
 				"revoked: %.50q is not a serial number in hexadecimal", text)
 			continue
 		}
-		o.Revoked[i] = serial.Text(16)
+		o.Revoked[i] = serial
 	}
 }
 

@@ -18,6 +18,7 @@ const (
 	frozen                         // stops no server, because a rekey was torn
 	replacingKeys                  // does nothing else, because the image and node.hcl depend on the new keys
 	relocating                     // gives machines other addresses, because every other change needs to find them
+	revoking                       // only records what nodes have revoked, because every node.hcl depends on that
 
 	everyMode = changing | reviving | restoring | frozen | replacingKeys | relocating
 )
@@ -28,6 +29,7 @@ var phases = []struct {
 	actions func(*planner) []Action
 	modes   mode
 }{
+	{(*planner).keepRevocations, revoking},
 	{(*planner).keepShares, everyMode}, // No key changes, and no disk goes, before the shares are stored.
 	{(*planner).grantAccess, everyMode},
 	{(*planner).lockOut, changing | reviving | replacingKeys},
@@ -56,6 +58,8 @@ var phases = []struct {
 	{(*planner).awaitVotes, changing},
 	{(*planner).keepImage, changing},
 }
+
+func (p *planner) keepRevocations() []Action { return actions(kindRenew, p.due.Revocations...) }
 
 // grantAccess runs in every mode, because the holders may need their certificates to unseal.
 func (p *planner) grantAccess() []Action {

@@ -63,6 +63,7 @@ var events = map[string]func(*up, *planner){
 	"dead":       func(_ *up, f *planner) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *planner) { f.record = clusterdir.Record{} },
 	"config":     func(_ *up, f *planner) { f.due.OtherConfig = f.view.Nodes },
+	"revoked":    func(_ *up, f *planner) { f.due.Revocations = named("Keep") },
 	"grow": func(_ *up, f *planner) {
 		f.machines.Add = actions(kindCreate, clusterdir.Step{Title: "Install", NeedsImage: true})
 	},
@@ -130,6 +131,12 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"stale image":                      "blocked",
 		"stale shrink":                     "blocked",
 		"sealed stale config":              "Wait blocked",
+
+		"revoked config":          "Keep",
+		"revoked replace-b erase": "Keep",
+		"revoked silent restore":  "Keep",
+		"revoked off":             "Switch Wait",
+		"revoked stale config":    "blocked",
 
 		"unlisted":             "Wait",
 		"blocked overdue":      "Copy blocked",

@@ -54,9 +54,12 @@ func (p *planner) plan() *plan {
 	p.rollouts, p.reloads = p.renewals()
 	blocked := errors.Join(p.losesShares, p.machines.Blocked, p.checkNodes())
 	torn := p.view.Tear().CheckStop()
+	onlyRevives := p.isDown() && len(p.restore) == 0 // It cannot tell whether this copy merely lacks a pull.
 	switch {
 	case len(p.machines.Copy) > 0:
 		return p.planCopyOnly(blocked)
+	case len(p.due.Revocations) > 0 && p.stale == nil && !onlyRevives:
+		return p.planIn(revoking, nil)
 	case p.replacesKeys && cmp.Or(p.stale, p.losesShares, torn) == nil:
 		return p.planIn(replacingKeys, nil)
 	case len(p.restore) > 0 && blocked != nil:
@@ -101,7 +104,8 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 	if !needsImage && !p.image.Changed {
 		all = slices.DeleteFunc(all, func(a Action) bool { return a.Kind == kindBake })
 	}
-	made := &plan{observation: p.observation, actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked,
+	warnings := append(p.warnings(all), p.credentialWarnings()...)
+	made := &plan{observation: p.observation, actions: all, guard: p.machines.Guard, warnings: warnings, blocked: blocked,
 		stale: p.stale, image: p.image.Image, contradictions: p.due.Contradictions, uses: p.usedOptions(), reverts: p.reverts,
 		group: p.machines.Group, confirmsSeal: p.confirmsSeal(), stepsDone: len(p.earlier.done)}
 	hasMachines := len(p.machines.PowerOn) > 0 || slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)

@@ -221,6 +221,14 @@ func (u *up) sendConfig(ctx context.Context, n clusterdir.Node, move nodeops.Mov
 	if err != nil {
 		return err
 	}
+	due, err := comparison.CompareInForce(ctx, u.Run, clusterdir.View{Nodes: []clusterdir.Node{n}}, []clusterdir.Node{n})
+	if err != nil {
+		return err
+	}
+	move.Credentials, err = credentialRequest(u.Run, n, due)
+	if err != nil {
+		return err
+	}
 	if err := u.runner().Readdress(ctx, move, content); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}

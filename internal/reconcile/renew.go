@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -36,6 +37,10 @@ func (p *planner) renewals() (rollouts, reloads []Action) {
 		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", clusterdir.List(p.due.OtherConfig)), Do: p.steps.reload}
 		if p.finishesRestore() {
 			step.Title = fmt.Sprintf("Give %s the directory's node.hcl, in place of the one for the restore.", clusterdir.List(p.due.OtherConfig))
+		}
+		if credentials, _ := p.due.Unsent(); len(credentials) > 0 {
+			step.Title += " Send " + strings.Join(credentials, ", ") + " with it."
+			step.Check = p.checkCredentials
 		}
 		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(p.due.OtherConfig)})
 	}

@@ -100,10 +100,18 @@ func (u *up) reloadOutdated(ctx context.Context) error {
 	if err != nil || len(outdated) == 0 {
 		return err
 	}
+	due, err := comparison.CompareInForce(ctx, u.Run, v, outdated)
+	if err != nil {
+		return err
+	}
+	if len(due.Revocations) > 0 {
+		u.Say("A node has a revocation that the plan did not know, so the reload waits for the next plan.")
+		return nil
+	}
 	request := nodeops.Reload{RiskQuorum: u.cannotSpareNode(v), ContentFor: map[*nodeclient.Node][]byte{},
 		CredentialsFor: map[*nodeclient.Node]credential.Request{}}
 	for _, n := range outdated {
-		request.CredentialsFor[n.Node], err = u.listenerCredentials(n)
+		request.CredentialsFor[n.Node], err = credentialRequest(u.Run, n, due)
 		if err != nil {
 			return err
 		}

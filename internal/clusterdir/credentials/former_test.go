@@ -243,8 +243,10 @@ func TestKnownKeyOfAStoreIsReplacedWithItsID(t *testing.T) {
 
 	m.requireTasks("next-ca", "image", "backup-access.age")
 	commands := keys.Tasks(m.run("alice"), clusterdir.View{})[2].Commands
-	reload := commands[len(commands)-1]
-	if !strings.Contains(reload, "strongroom.snapshot.access=") || !strings.Contains(reload, "strongroom.snapshot.secret=") {
-		t.Errorf("the nodes get only a part of the key: %s", reload)
+	if all := strings.Join(commands, "\n"); !strings.Contains(all, "backup-access.age") || !strings.Contains(all, "backup-secret.age") {
+		t.Errorf("only a part of the key is replaced: %s", all)
+	}
+	if tasks := keys.UnsentSecretTasks(m.dir, []string{"strongroom.snapshot.secret"}, []string{"prod-2"}); len(tasks) != 1 {
+		t.Errorf("while a node lacks the new key, the tasks are %v", tasks)
 	}
 }

@@ -28,6 +28,10 @@ type Facts struct {
 	FirstShares []StatedShares
 	// Egress has several lists if machines have their own.
 	Egress []StatedEgress
+	// SendsOwnCAs means that every node gets the directory's files of CAs as credentials.
+	SendsOwnCAs bool
+	// Revoked are serial numbers that the platform's files revoke on every node.
+	Revoked []string
 	// Differences are those that only the platform can find.
 	Differences Differences
 }

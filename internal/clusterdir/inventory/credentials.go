@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
@@ -28,6 +29,39 @@ func (inv *Inventory) OutsideFiles() []string {
 	return slices.Compact(slices.Sorted(slices.Values(inv.outside)))
 }
 
+// CredentialFiles returns the paths of a machine's credentials, by their names.
+func (inv *Inventory) CredentialFiles(m *Machine) map[string]string {
+	files := map[string]string{}
+	for _, entry := range slices.Concat(inv.Credentials, m.Credentials) {
+		names, paths, _ := seed.LocateCredentials([]string{entry}) // A missing file provides nothing.
+		for i, name := range names {
+			files[name] = paths[i]
+		}
+	}
+	return files
+}
+
+// ReadCredentials reads and decrypts some of those files.
+func (inv *Inventory) ReadCredentials(m *Machine, names []string) (credential.Values, error) {
+	files := inv.CredentialFiles(m)
+	var entries []string
+	for _, name := range names {
+		if files[name] == "" {
+			return nil, fmt.Errorf("%s: %w", inv.Path, missingError([]string{name}))
+		}
+		entries = append(entries, name+"="+files[name])
+	}
+	values, _, err := seed.ReadCredentials(entries)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", inv.Path, err)
+	}
+	return values, nil
+}
+
+func missingError(names []string) error {
+	return hints.With(fmt.Errorf("node.hcl needs the credentials %s", strings.Join(names, ", ")), `add "`+names[0]+`=FILE" to credentials`)
+}
+
 func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, list := range [][]string{inv.Credentials, m.Credentials} {
@@ -38,8 +72,7 @@ func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
 		maps.Copy(files, read)
 	}
 	if missing := seed.Missing(m.references, files); missing != nil {
-		return nil, hints.With(fmt.Errorf("node.hcl needs the credentials %s", strings.Join(missing, ", ")),
-			`add "`+missing[0]+`=FILE" to credentials`)
+		return nil, missingError(missing)
 	}
 	if err := seed.CheckSize(files); err != nil {
 		return nil, err

@@ -38,7 +38,8 @@ type grants struct {
 	HadProvisioners bool `json:"had_provisioners,omitempty"`
 	// Prometheus is zero until up has issued its certificate.
 	Prometheus prometheusGrant `json:"prometheus,omitzero"`
-	// Withdrawn are the certificates that the nodes should refuse.
+	// Withdrawn are the certificates that the nodes should refuse. Of one that a node has revoked first, only the serial
+	// number may be known.
 	Withdrawn []certificate `json:"withdrawn,omitempty"`
 	// KeyExposed means that a key which is no longer an admin's has had the present directory key.
 	KeyExposed bool `json:"key_exposed,omitempty"`
@@ -149,9 +150,7 @@ func (g *grants) contextFor(p Person) string {
 // withdraw removes a grant, and notes what its owner keeps.
 func (g *grants) withdraw(old Grant) {
 	g.remove(old.Name)
-	if len(old.Certificates) > 0 { // Each change of the list changes node.hcl.
-		g.Withdrawn = slices.DeleteFunc(append(g.Withdrawn, old.Certificates...), certificate.hasExpired)
-	}
+	g.revoke(old.Certificates...)
 	isRenamed := slices.ContainsFunc(g.People, func(other Grant) bool { return other.isAdminWith(old.Key) })
 	if old.Role == operator.Admin && !isRenamed {
 		g.KeyExposed = true

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // NodeSettings is what the folder of keys contributes to the node.hcl of every node, on all platforms.
@@ -47,9 +48,8 @@ func ForNodes(dir clusterdir.Directory) (s NodeSettings, err error) {
 func (s NodeSettings) Unrevoked(stated []string) []string {
 	missing := slices.Clone(s.Revoked)
 	for _, written := range stated {
-		digits := strings.NewReplacer(":", "", "-", "").Replace(strings.TrimPrefix(written, "0x"))
-		digits = strings.TrimLeft(digits, "0")
-		missing = slices.DeleteFunc(missing, func(serial string) bool { return strings.EqualFold(serial, digits) })
+		listed, _ := node.ParseSerial(written)
+		missing = slices.DeleteFunc(missing, func(serial string) bool { return serial == listed })
 	}
 	return missing
 }

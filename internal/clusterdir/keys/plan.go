@@ -116,7 +116,7 @@ func (p *planner) due(person Person) string {
 		return fmt.Sprintf("Give %s the certificates of a provisioner, which manages secrets engines, auth methods and policies.", person)
 	case !isGranted:
 		return fmt.Sprintf("Give %s the certificate of a reader.", person)
-	case p.needsRenewal(old):
+	case p.needsRenewal(old) && !p.isShutOut(old):
 		return fmt.Sprintf("Renew the certificate of the %s %s.", person.Role, person)
 	}
 	return ""

@@ -30,7 +30,7 @@ func (g prometheusGrant) isFrom(ca *x509.Certificate) bool {
 }
 
 // grantPrometheus records a new certificate, and returns its encrypted file. The earlier ones of the same CA are withdrawn
-// if an admin has deleted that file. Otherwise Prometheus needs its own until somebody has copied the new one.
+// if an admin has deleted or revoked it. Otherwise Prometheus needs its own until somebody has copied the new one.
 func (g *grantor) grantPrometheus() ([]byte, error) {
 	ca := g.operators.Certificate
 	pair, err := issueFrom(g.operators, pki.Person{Name: prometheusName, Role: operator.Reader}, ca.NotBefore, jobLifetime)
@@ -50,10 +50,10 @@ func (g *grantor) grantPrometheus() ([]byte, error) {
 	_, missing := os.Stat(g.dir.Path(clusterdir.PrometheusKey))
 	switch {
 	case !old.isFrom(ca):
-	case missing == nil:
+	case missing == nil && !g.isRevoked(old.Certificate):
 		g.Prometheus.Renewed = old.Certificate
 	default:
-		g.Withdrawn = append(g.Withdrawn, slices.DeleteFunc([]certificate{old.Renewed, old.Certificate}, certificate.hasExpired)...)
+		g.revoke(old.Renewed, old.Certificate)
 	}
 	return keyfile.Encrypt(pair, g.key.Recipient())
 }
@@ -79,11 +79,12 @@ func (p *planner) prometheusSteps() []clusterdir.Step {
 	_, missing := os.Stat(p.run.Dir.Path(clusterdir.PrometheusKey))
 	isAccepted := slices.ContainsFunc(p.cas, p.Prometheus.isFrom)
 	endsSoon := isEnding(p.Prometheus.Certificate.Expires, p.cas)
-	if isAccepted && missing == nil && !endsSoon || p.needsGeneration() {
+	isInUse := missing == nil && !p.isRevoked(p.Prometheus.Certificate)
+	if isAccepted && isInUse && !endsSoon || p.needsGeneration() {
 		return nil
 	}
 	title := "Give Prometheus the certificate of a reader."
-	if isAccepted && missing == nil {
+	if isAccepted && isInUse {
 		title = "Renew the certificate of Prometheus. Copy it there, because the present one is valid only until " +
 			p.Prometheus.Certificate.Expires.UTC().Format(time.DateOnly) + "."
 	} else if isAccepted {

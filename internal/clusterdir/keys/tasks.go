@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/stores"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // Tasks names each secret in use that a former admin knows, and that up does not replace by itself. [Plan] reports what it
@@ -20,7 +19,7 @@ func Tasks(r *clusterdir.Run, v clusterdir.View) []clusterdir.Task {
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(p.rootTasks(), p.imageTasks(v), p.passwordTasks(), p.movedKeyTasks(), p.soleKeyTasks())
+	return slices.Concat(p.rootTasks(), p.imageTasks(v), p.passwordTasks(), p.movedKeyTasks(), p.soleKeyTasks(), p.revokedPeopleTasks())
 }
 
 func task(text string, commands ...string) []clusterdir.Task {
@@ -86,14 +85,12 @@ func (p *planner) passwordTasks() []clusterdir.Task {
 		file := dir.Path(found.file)
 		commands := []string{hints.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
 		switch name := credentialNames(dir)[found.file]; {
-		case name == node.CredentialListenerKey: // up sends it together with its certificate.
-			commands = append(commands, dir.Command("up"))
 		case name == stores.SecretCredential: // A store may issue a new id with it.
 			tasks = append(tasks, task(describe(found)+". An admin must replace the key at the object store, and pass its id and then its secret to age.",
 				stores.ReplaceKeyCommands(p.run)...)...)
 			continue
 		case name != "":
-			commands = append(commands, dir.Command("node reload", "--all", "--credential", name+"="+file))
+			commands = append(commands, dir.Command("up"))
 		}
 		tasks = append(tasks, task(describe(found)+". An admin must change it where it was issued, and pass the new value to age.", commands...)...)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
@@ -33,6 +34,7 @@ type Work struct {
 // or renewed a CA.
 func Compare(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (w Work, err error) {
 	if !keys.HasReplaced(r.Dir) && !ChangesRoles(r.Dir) {
+		w.OtherCAs = withEditedCAs(r, v)
 		return w, nil
 	}
 	for _, n := range changeable(r, v) {
@@ -55,6 +57,17 @@ func Compare(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (w Work,
 	w.Logins = keys.Generation(r.Dir) != "" && l.isDue()
 	w.Renewals = len(l.renewals().Changes) > 0 || l.interrupted && !w.Logins
 	return w, nil
+}
+
+// withEditedCAs returns the nodes that lack a person's change to a file of CAs.
+func withEditedCAs(r *clusterdir.Run, v clusterdir.View) []clusterdir.Node {
+	if !derived.FactsOf(r).SendsOwnCAs {
+		return nil
+	}
+	isCurrent := func(n clusterdir.Node) bool {
+		return !operatorCAs.differsOn(r.Dir, n) && !clusterCAs.differsOn(r.Dir, n)
+	}
+	return slices.DeleteFunc(changeable(r, v), isCurrent)
 }
 
 // ChangesRoles reports whether the directory's CAs may differ from those with which the login roles were created.

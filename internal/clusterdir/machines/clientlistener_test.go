@@ -46,6 +46,7 @@ func TestNewCertificateForClientsOutdatesTheNodes(t *testing.T) {
 	s.writeClientsPair(cert, key)
 	expect(t, s.open().Cluster().ClientURL, `^https://vault.example.net:8443$`)
 	n := s.start()[1]
+	before := s.nodeConfig(n)
 
 	s.writeClientsPair(bytes.ReplaceAll(cert, []byte("\n"), []byte("\r\n")), key)
 	if !runs(n, s.nodeConfig(n)) {
@@ -56,7 +57,7 @@ func TestNewCertificateForClientsOutdatesTheNodes(t *testing.T) {
 	if runs(n, s.nodeConfig(n)) {
 		t.Error("a new certificate does not outdate the node")
 	}
-	if values := must.Get(s.open().ClientListenerCredentials(n)); len(values) != 3 || !bytes.Equal(values["strongroom.listener.crt"], cert) {
+	if values := must.Get(s.open().Credentials(n, s.credentialsDue(n, before))); len(values) != 2 || !bytes.Equal(values["strongroom.listener.crt"], cert) {
 		t.Errorf("the node would get %v", values)
 	}
 }

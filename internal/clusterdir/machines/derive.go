@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
@@ -20,7 +21,7 @@ type derivation struct {
 	members         []member
 	adopted         bool
 	admitsOperators bool
-	listenerDigests map[string]string // see [listenerDigests]
+	credentials     map[string]credential.Versions // by the machine's name
 }
 
 // variant is all that node.hcl depends on besides the inventory and the image.
@@ -53,8 +54,8 @@ func (d derivation) complete(index int, stated []byte) (content []byte, origins 
 	d.admitPeers(doc.root.child("firewall"), m, leaders)
 	d.admitOperators(doc.root)
 	d.addKeys(doc.root)
-	if digest := d.listenerDigests[m.name]; digest != "" {
-		doc.root.add("# The files of client_listener have the digest %s.", digest)
+	for _, comment := range d.credentials[m.name].Comments() {
+		doc.root.add("%s", comment)
 	}
 	if d.founder.Name == m.name {
 		addBootstrap(doc.root, d.founder.FirstShares)

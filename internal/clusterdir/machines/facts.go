@@ -50,7 +50,18 @@ func (s *Inventory) readFacts() derived.Facts {
 		f.Differences = append(f.Differences, s.compareNetwork(m)...)
 	}
 	f.Differences = append(f.Differences, s.compareHostnames()...)
+	f.Differences = append(f.Differences, s.compareCredentials()...)
+	f.Revoked = s.revokedByAll()
+	f.SendsOwnCAs = s.sendsOwnCAs()
 	return f
+}
+
+func (s *Inventory) revokedByAll() []string {
+	common := slices.Clone(s.Written.Machines[0].Config.Operator.Revoked)
+	for _, m := range s.Written.Machines {
+		common = slices.DeleteFunc(common, func(serial string) bool { return !slices.Contains(m.Config.Operator.Revoked, serial) })
+	}
+	return common
 }
 
 const staticDiscovery = "static_configs:\n"

@@ -151,24 +151,12 @@ func (s *Inventory) Earlier(content []byte) (*inventory.Inventory, error) {
 	return s.parse(content, variant{keys: settings, level: s.image.Level})
 }
 
-// parse takes two passes if a client_listener refers to files, because only a valid node.hcl tells which they are.
 func (s *Inventory) parse(content []byte, v variant) (*inventory.Inventory, error) {
-	inv, err := s.derive(content, v, nil)
-	if err != nil {
-		return nil, err
-	}
-	if digests := listenerDigests(inv); len(digests) > 0 {
-		return s.derive(content, v, digests)
-	}
-	return inv, nil
-}
-
-func (s *Inventory) derive(content []byte, v variant, listenerDigests map[string]string) (*inventory.Inventory, error) {
 	inv, err := inventory.Parse(s.path, content)
 	if err != nil {
 		return nil, err
 	}
-	inv.Complete = derivation{v, membersOf(inv, s.image.Parameters), isAdopted(content), inv.AdmitOperators, listenerDigests}.complete
+	inv.Complete = derivation{v, membersOf(inv, s.image.Parameters), isAdopted(content), inv.AdmitOperators, s.credentialVersions(inv)}.complete
 	inv.Adjust = adjustment(v.purpose, s.dir.IsCopy())
 	image := s.image
 	image.Level = max(image.Level, v.level)

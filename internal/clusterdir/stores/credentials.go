@@ -107,7 +107,7 @@ func ReplaceKeyCommands(r *clusterdir.Run) []string {
 	return []string{
 		hints.Quote("age", "-a", "-R", recipient, "-o", access),
 		hints.Quote("age", "-a", "-R", recipient, "-o", secret),
-		r.Dir.Command("node reload", "--all", "--credential", accessCredential+"="+access, "--credential", SecretCredential+"="+secret),
+		r.Dir.Command("up"),
 	}
 }
 

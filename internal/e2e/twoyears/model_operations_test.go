@@ -97,6 +97,7 @@ func (n *machine) status(struct{}) (s operator.NodeStatus, err error) {
 	s.Cluster = n.config.Cluster.Name
 	s.APIAddr = n.config.APIAddr
 	s.ConfigDigest = node.Digest(n.files[seed.Config])
+	s.InForce = operator.InForce{Revoked: n.config.Operator.Revoked, Credentials: credential.VersionsIn(n.files[seed.Config])}
 	s.Certificate = &operator.Validity{NotBefore: n.certificate.Leaf.NotBefore, NotAfter: n.certificate.Leaf.NotAfter}
 	if n.isReloading {
 		s.Notices = []string{node.ReloadNotice}

@@ -45,11 +45,13 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireJoinBeforeRekey()
 		})
 	})
-	t.Run("up delivers the certificate for clients", func(t *testing.T) {
+	t.Run("up delivers credentials, and keeps revocations", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
 			s.settle()
 			s.requireUpToDeliverTheClientsCertificate(s.site.(*model))
+			s.requireUpToSendChangedCredentials(s.site.(*model))
+			s.requireUpToKeepARevocation(s.site.(*model))
 		})
 	})
 	for name, play := range map[string]func(*story){

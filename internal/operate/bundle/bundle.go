@@ -79,7 +79,16 @@ func Collect(ctx context.Context, n *nodeclient.Node) (*Contents, error) {
 		}
 		c.note(j.name, err)
 	}
-	result, err := nodeclient.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, nodeclient.Options{
+	result, err := c.addSupportFiles(ctx, n)
+	c.note(operator.Support, err)
+	for _, problem := range result.Problems {
+		c.Problems = append(c.Problems, page.Printable(problem))
+	}
+	return c, ctx.Err()
+}
+
+func (c *Contents) addSupportFiles(ctx context.Context, n *nodeclient.Node) (diagnose.SupportResult, error) {
+	return nodeclient.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, nodeclient.Options{
 		Data: c,
 		Item: func(raw json.RawMessage) error {
 			var f diagnose.File
@@ -89,11 +98,6 @@ func Collect(ctx context.Context, n *nodeclient.Node) (*Contents, error) {
 			return c.begin(f.Name)
 		},
 	})
-	c.note(operator.Support, err)
-	for _, problem := range result.Problems {
-		c.Problems = append(c.Problems, page.Printable(problem))
-	}
-	return c, ctx.Err()
 }
 
 func (c *Contents) addJournal(ctx context.Context, n *nodeclient.Node, name string, q diagnose.Query) error {

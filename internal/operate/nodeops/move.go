@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -23,6 +24,8 @@ type Move struct {
 	// Members are the nodes that may witness that the cluster can spare it.
 	Members    []*nodeclient.Node
 	RiskQuorum bool
+	// Credentials go with the node.hcl of [Runner.Readdress].
+	Credentials credential.Request
 }
 
 // moveTime exceeds a node's wait for the quorum, for its interfaces and for the verdict, and its return.
@@ -61,6 +64,9 @@ func (r Runner) Readdress(ctx context.Context, m Move, content []byte) error {
 	}
 	p := messages.ReloadParameters{StopParameters: v.Stop, Content: content}
 	if p.Vouchers, err = vouchers(v.Member, content); err != nil {
+		return err
+	}
+	if p.Credentials, err = signCredentials(v.Member, m.Credentials); err != nil {
 		return err
 	}
 	p.Confirm = true

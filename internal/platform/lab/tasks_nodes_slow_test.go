@@ -69,7 +69,6 @@ func (k *task) shipLogs() {
 	k.setParameter(fmt.Sprintf("log_shipping = \"journal-upload\"\nlog_port = \"%d\"", port))
 	k.addToNodes(k.alice.Replaced(k.page.File("receiver =")))
 	k.addCredentials(`"strongroom.logs.ca=keys/logs-ca.pem",`)
-	k.types("imagebuild node reload prod --all --yes --credential strongroom.logs.ca=prod/keys/logs-ca.pem")
 	k.whileBobUnseals(func() { k.types(upProd) })
 
 	k.types(loginProd + "vault kv put secret/shipped password=example")
@@ -165,8 +164,6 @@ func (k *task) useBucket() *company {
 	k.types("printf vault | age -a -R prod/keys/directory.pub -o prod/keys/backup-access.age")
 	k.types("age -a -R prod/keys/directory.pub -o prod/keys/backup-secret.age " + c.path("secret-key"))
 	k.addCredentials(`"strongroom.snapshot.access=keys/backup-access.age", "strongroom.snapshot.secret=keys/backup-secret.age",`)
-	k.types("imagebuild node reload prod --all --yes --allow-unencrypted --credential strongroom.snapshot.access=prod/keys/backup-access.age" +
-		" --credential strongroom.snapshot.secret=prod/keys/backup-secret.age")
 	k.edit(prodInventory, `sink "file" \{`, fmt.Sprintf(`sink "s3" {
 		endpoint   = "https://%s:%d"
 		region     = "us-east-1"
@@ -190,8 +187,7 @@ func (k *task) changeCredential(c *company) {
 
 	k.write("secret.txt", "the-next-secret\n")
 	k.alice.follows("age -a")
-	k.alice.Replace("--all --credential", "--all --allow-unencrypted --credential") // Containers have no encrypted data.
-	k.alice.follows("--credential")
+	k.types(upProd, "Send strongroom.snapshot.access, strongroom.snapshot.secret with it")
 	k.types(take, "s3:backups")
 }
 

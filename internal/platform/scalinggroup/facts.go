@@ -29,6 +29,7 @@ func (s *Provider) Facts() derived.Facts {
 			Place: s.root.place(recipientsArgument), Of: derived.Backups, Keys: stated, GainsPresent: s.root.derives(recipientsArgument),
 		}}
 	}
+	f.Revoked, _ = s.root.stated(revokedArgument)
 	if _, err := s.firstShares(record{}, true); err != nil {
 		f.Differences = append(f.Differences, derived.Difference{Err: err, Effect: derived.BlocksFirstStart})
 	}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/reconcile/comparison"
 )
 
@@ -15,7 +17,7 @@ import (
 
 func (c *collector) reportDifferences(ctx context.Context) {
 	c.Tasks = append(c.Tasks, c.due().Contradictions.Tasks(c.run.Dir)...)
-	for _, step := range slices.Concat(c.due().Keys, c.due().Renewals, c.due().Restated, c.due().AgentPolicy) {
+	for _, step := range slices.Concat(c.due().Revocations, c.due().Keys, c.due().Renewals, c.due().Restated, c.due().AgentPolicy) {
 		c.differs("%s", step.Title)
 	}
 	c.reportRelocation()
@@ -61,6 +63,13 @@ func (c *collector) reportConfig() {
 			unfinished = append(unfinished, n)
 		} else {
 			others = append(others, n)
+		}
+	}
+	if credentials, nodes := c.due().Unsent(); len(nodes) > 0 {
+		c.differs("The present file of %s has not been sent to %s.", strings.Join(credentials, ", "), strings.Join(nodes, ", "))
+		c.Tasks = append(c.Tasks, keys.UnsentSecretTasks(c.run.Dir, credentials, nodes)...)
+		if !c.view.Serves() {
+			c.Tasks = append(c.Tasks, keys.UnsentSealTasks(c.run.Dir, credentials)...)
 		}
 	}
 	if len(others) > 0 {

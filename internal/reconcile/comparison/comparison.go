@@ -23,6 +23,7 @@ type Result struct {
 	Image clusterdir.Image
 	// OtherImage are the nodes that need an upgrade, and OtherConfig are those that need a reload.
 	OtherImage, OtherConfig []clusterdir.Node
+	InForce
 	// Relocation precedes all other changes of the machines.
 	Relocation Relocation
 	// Contradictions are the facts that the directory states differently in two places.
@@ -79,18 +80,22 @@ func Of(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Result {
 	signatures, err := PlanSignatures(ctx, r, v)
 	c.Signatures = signatures.sentences()
 	c.Failed.Signatures = err
-	if r.Options.Restore != "" { // The nodes are about to go, or serve a temporary cluster.
-		return c
+	isRestore := r.Options.Restore != "" // The nodes are about to go, or serve a temporary cluster.
+	if !isRestore {
+		c.OtherConfig, c.Failed.Config = WithOtherConfig(ctx, r, v)
 	}
-	c.OtherConfig, c.Failed.Config = WithOtherConfig(ctx, r, v)
-	if !v.IsEstablished() {
+	c.InForce, err = CompareInForce(ctx, r, v, c.OtherConfig)
+	if err != nil { // A reload asks again, and does not go on without the answer.
+		c.Doubts = append(c.Doubts, err)
+	}
+	if isRestore || !v.IsEstablished() {
 		return c
 	}
 	c.Untrusted, c.Failed.Untrusted = lockout.Compare(ctx, r, v)
 	if !r.IsAdmin() {
 		return c
 	}
-	c.Doubts = signatures.Plan.Failures
+	c.Doubts = append(c.Doubts, signatures.Plan.Failures...)
 	c.AgentPolicy, err = lockout.UpdateAgentPolicy(ctx, r, v)
 	if err != nil {
 		c.Doubts = append(c.Doubts, fmt.Errorf("cannot tell whether the agents' policy is current: %w", err))

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 const (
@@ -99,14 +100,21 @@ func (s Settings) WithCredentialsOf(recipients Settings) Settings {
 	return all.group()
 }
 
+// addCredentialVersions counts credentials among the keys, so that no outdated copy brings an earlier value back.
+func (r *reader) addCredentialVersions(nodeHCL []byte) {
+	for name, version := range credential.VersionsIn(nodeHCL) {
+		r.settings[setting{keysPlace, name + " = version " + version}] = true
+	}
+}
+
 // addCredentialCAs adds the CAs that a new machine gets from other files than the directory's own.
 func (r *reader) addCredentialCAs(place string, credentials []string, config *node.Config) {
 	own := []string{r.Dir.Path(clusterdir.ClusterCA), r.Dir.Path(clusterdir.OperatorCA)}
-	for _, credential := range credentials {
-		name, file, isNamed := strings.Cut(credential, "=")
+	for _, entry := range credentials {
+		name, file, isNamed := strings.Cut(entry, "=")
 		if !isNamed {
-			name = filepath.Base(credential)
-			file = credential
+			name = filepath.Base(entry)
+			file = entry
 		}
 		if slices.Contains(own, file) {
 			continue

@@ -158,6 +158,7 @@ func (r *reader) readNodes() error {
 		place := m.Name + "/node.hcl"
 		r.addHCL(place, normalized(m.NodeHCL))
 		r.addCredentialCAs(place, slices.Concat(inv.Credentials, m.Credentials), m.Config)
+		r.addCredentialVersions(m.NodeHCL)
 	}
 	return nil
 }
