@@ -35,10 +35,10 @@ func (r Record) FamilyIn(v View) *lineage.Family {
 func (v View) Lineage() (_ lineage.ID, isKnown bool) {
 	var named []lineage.ID
 	for _, n := range v.Select(func(n Node) bool { return n.Answers() && n.Status.Backups != nil }) {
-		switch n.Status.Server.State {
-		case operator.ServerActive:
+		switch {
+		case n.IsActive():
 			return n.Status.Backups.Lineage, true
-		case operator.ServerStandby, operator.ServerLeaderless, operator.ServerSealed:
+		case n.Is(operator.ServerStandby), n.Is(operator.ServerLeaderless), n.Is(operator.ServerSealed), n.IsSealedOnPurpose():
 			named = append(named, n.Status.Backups.Lineage)
 		}
 	}

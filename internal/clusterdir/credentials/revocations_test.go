@@ -15,6 +15,7 @@ func (m *team) revokeOnNode(serial, title string) {
 	m.t.Helper()
 	onNodes := map[string][]clusterdir.Node{serial: {{Name: "prod-2"}}, "abc": {{Name: "prod-1"}}}
 	stated := []string{"0A:BC"}
+	m.as("alice")
 	steps := must.Get(keys.KeepRevocations(m.dir, onNodes, stated))
 	if len(steps) != 1 || !strings.Contains(steps[0].Title, title) {
 		m.t.Fatalf("got %v, want %q", steps, title)

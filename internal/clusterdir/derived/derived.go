@@ -46,7 +46,7 @@ func FactsOf(r *clusterdir.Run) Facts {
 
 // IsInitialised reports whether a node has shown that it has a cluster's data.
 func IsInitialised(n clusterdir.Node) bool {
-	return n.Serves() || n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) || n.IsLocked()
+	return n.Serves() || n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) || n.IsLocked() || n.IsSealedOnPurpose()
 }
 
 // HasStarted reports whether anything shows that the cluster was initialised.

@@ -90,7 +90,7 @@ func hasBooted(n clusterdir.Node) bool {
 	}
 	gateIsClosed := n.Status.Gate != nil && len(n.Status.Gate.Failing) > 0
 	serverRuns := !n.Is(operator.ServerDown) && !n.Is(operator.ServerUnknown)
-	return serverRuns || gateIsClosed || n.IsLocked() || n.Status.ConfigureError != ""
+	return serverRuns || gateIsClosed || n.IsSealedOnPurpose() || n.IsLocked() || n.Status.ConfigureError != ""
 }
 
 // switchOn refuses a machine that a recovery has left out, as up does.
