@@ -38,7 +38,7 @@ func DescribeClosed(folder string, closed []snapshot.Closed) string {
 	if account, err := user.LookupId(owner); err == nil {
 		owner = account.Username
 	}
-	return fmt.Sprintf("The other accounts that may use %s cannot use %s there, such as %s. The account %s, or root, must fetch the "+
+	return fmt.Sprintf("The other accounts that may use %s cannot use %s there, such as %s. Its owner, the account %s, must fetch the "+
 		"backups once with this release, which opens them: see imagebuild help shared-folder",
 		folder, page.Plural(len(closed), "file or folder", "files and folders"), closed[0].Name, owner)
 }
