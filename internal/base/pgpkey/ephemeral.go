@@ -32,7 +32,7 @@ const (
 
 // NewEphemeral makes a key to which the server can encrypt new shares, which it does only with OpenPGP. The public key
 // is in OpenPGP's binary form, and the private key is for [Decrypt].
-func NewEphemeral() (public, private []byte, err error) {
+func NewEphemeral(userID string) (public, private []byte, err error) {
 	key, err := rsa.GenerateKey(rand.Reader, 3072)
 	if err != nil {
 		return nil, nil, err
@@ -41,7 +41,7 @@ func NewEphemeral() (public, private []byte, err error) {
 	body := slices.Concat([]byte{4}, created, []byte{algorithmRSA}, integer(key.N), integer(big.NewInt(int64(key.E))))
 	hashedKey := slices.Concat([]byte{0x99}, length16(body), body)
 	fingerprint := sha1.Sum(hashedKey)
-	user := []byte("strongroom")
+	user := []byte(userID)
 
 	properties := slices.Concat(
 		subpacket(2, created...),
@@ -60,6 +60,13 @@ func NewEphemeral() (public, private []byte, err error) {
 	signature := slices.Concat(signed, length16(nil), digest[:2], integer(new(big.Int).SetBytes(value)))
 	public = slices.Concat(frame(publicKeyPacket, body), frame(userPacket, user), frame(signaturePacket, signature))
 	return public, x509.MarshalPKCS1PrivateKey(key), nil
+}
+
+// UserID returns the user id of a key of [NewEphemeral]. For another key, it may be empty.
+func UserID(public []byte) string {
+	_, rest := unframe(publicKeyPacket, public)
+	user, _ := unframe(userPacket, rest)
+	return string(user)
 }
 
 func length16(b []byte) []byte { return binary.BigEndian.AppendUint16(nil, uint16(len(b))) }

@@ -21,7 +21,7 @@ func encryptAsTheServerDoes(public, secret []byte) []byte {
 }
 
 func TestAnEphemeralKeyDecryptsOnlyIntactMessages(t *testing.T) {
-	public, private, err := pgpkey.NewEphemeral()
+	public, private, err := pgpkey.NewEphemeral("strongroom")
 	must.NoError(t, err)
 	must.NoError(t, pgpkey.CheckEncrypts(public, time.Now()))
 	for _, size := range []int{1, 66, 660, 20000} {
@@ -41,7 +41,7 @@ func TestAnEphemeralKeyDecryptsOnlyIntactMessages(t *testing.T) {
 }
 
 func FuzzDecrypt(f *testing.F) {
-	public, private, err := pgpkey.NewEphemeral()
+	public, private, err := pgpkey.NewEphemeral("strongroom")
 	must.NoError(f, err)
 	f.Add(encryptAsTheServerDoes(public, []byte("share")))
 	f.Fuzz(func(t *testing.T, message []byte) {

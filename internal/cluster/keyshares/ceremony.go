@@ -1,6 +1,7 @@
 package keyshares
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -49,7 +50,8 @@ const (
 // Ceremony is a procedure in which holders take part one after the other. It lives in the memory of the active node.
 type Ceremony struct {
 	Purpose Purpose   `json:"purpose"`
-	ID      string    `json:"id"` // the server's nonce
+	ID      string    `json:"id"`
+	Nonce   string    `json:"nonce,omitempty"` // the server's, unless that is the ID
 	Stage   Stage     `json:"stage"`
 	By      string    `json:"started_by,omitempty"`
 	Started time.Time `json:"started,omitzero"`
@@ -70,6 +72,9 @@ type Backup struct {
 	Sink    string `json:"sink,omitempty"`    // an object store, if one has the archive
 	Problem string `json:"problem,omitempty"` // why no sink has it
 }
+
+// ServerNonce returns the name under which the server knows the ceremony.
+func (c *Ceremony) ServerNonce() string { return cmp.Or(c.Nonce, c.ID) }
 
 // InTheWay is the error of a request that cannot be served while the ceremony exists.
 func (c *Ceremony) InTheWay() error {

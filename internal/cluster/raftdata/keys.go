@@ -2,16 +2,20 @@ package raftdata
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/pgpkey"
 )
 
 // Keys identifies the key shares that a server's data requires. The server's API does not reveal that. It is zero if the
 // server has no data.
 type Keys struct {
 	Shamir bool `json:"shamir,omitempty"` // the shares are unseal keys, and not recovery keys
-	// Rekey is the nonce of the rekey that has made the shares, and empty for the first ones. A change of the seal keeps it.
+	// Rekey is the id of the rekey that has made the shares, and empty for the first ones. A change of the seal keeps it.
 	Rekey string `json:"rekey,omitempty"`
 	// Digest is the SHA-256 of the encrypted key that the shares open or are compared with.
 	Digest string `json:"digest,omitempty"`
@@ -49,6 +53,24 @@ type sealSettings struct {
 	Type      string `json:"type"`
 	Nonce     string `json:"nonce"`
 	Threshold int    `json:"secret_threshold"`
+	// Recipients are the OpenPGP keys to which the server has encrypted the shares, in Base64.
+	Recipients []string `json:"pgp_keys"`
+}
+
+// RekeyUserID precedes the id of a rekey in the user id of its OpenPGP key. That is how the data of OpenBao names the
+// rekey, because OpenBao 2.6 and later do not store its nonce.
+const RekeyUserID = "strongroom rekey "
+
+// rekey returns the value for [Keys.Rekey].
+func (s sealSettings) rekey() string {
+	if len(s.Recipients) == 0 {
+		return s.Nonce
+	}
+	public, _ := base64.StdEncoding.DecodeString(s.Recipients[0]) // Then it is not our key.
+	if id, isOurs := strings.CutPrefix(pgpkey.UserID(public), RekeyUserID); isOurs {
+		return id
+	}
+	return s.Nonce
 }
 
 // entryReader returns nil for an entry that does not exist.
@@ -88,7 +110,7 @@ func readKeysFrom(read entryReader, s *State) error {
 	if err != nil {
 		return err
 	}
-	s.Keys = Keys{Shamir: shamir, Rekey: seal.Nonce, Digest: digest(encrypted)}
+	s.Keys = Keys{Shamir: shamir, Rekey: seal.rekey(), Digest: digest(encrypted)}
 	s.barrier = Barrier{Keys: s.Keys, Threshold: seal.Threshold, rootKey: string(encrypted)}
 	return nil
 }

@@ -36,7 +36,7 @@ func (b *boot) addCustody() {
 }
 
 var keyPair = sync.OnceValues(func() (public, private []byte) {
-	public, private, err := pgpkey.NewEphemeral()
+	public, private, err := pgpkey.NewEphemeral("strongroom")
 	must.Do(err)
 	return public, private
 })

@@ -36,7 +36,7 @@ import (
 
 // pgpKey serves all rekeys, because it takes long to make.
 var pgpKey = sync.OnceValues(func() (public, private []byte) {
-	public, private, err := pgpkey.NewEphemeral()
+	public, private, err := pgpkey.NewEphemeral("strongroom")
 	must.Do(err)
 	return public, private
 })

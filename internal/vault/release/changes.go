@@ -54,6 +54,9 @@ var Changes = []Change{
 		"`sys/generate-root` is off by default, also after a login.",
 		"Before 2.6, only `imagebuild node recover generate-root` lets the key holders generate a root token."},
 	RootAfterLogin,
+	{"openbao", Version{2, 6, 0},
+		"The data no longer contains the nonce of the last rekey.",
+		"A rekey by `imagebuild` stores an id of its own. After a rekey by other means, the holders need `--unchecked`."},
 	ForwardsToOlder,
 	SealPlugins,
 }

@@ -87,7 +87,7 @@ func (s *step) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c == nil || c.ID != state.Nonce {
+	if c == nil || c.ServerNonce() != state.Nonce {
 		if err := s.forget(ctx); err != nil {
 			return err
 		}

@@ -6,12 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
 // convene starts or cancels a ceremony, and returns the one that runs afterwards. A start can be repeated.
@@ -28,7 +31,7 @@ func (n *Node) convene(ctx context.Context, call *worker.Call, p messages.Conven
 	case c == nil:
 		return s.start(ctx, p.For)
 	case c.ID == p.Cancel:
-		if err := s.cancel(ctx, c.ID); err != nil {
+		if err := s.cancel(ctx, c.ServerNonce()); err != nil {
 			return nil, err
 		}
 		return nil, s.forget(ctx)
@@ -45,11 +48,11 @@ func (s *step) start(ctx context.Context, roster keyshares.Roster) (*keyshares.C
 	if err := s.checkRoom(); err != nil {
 		return nil, err
 	}
-	newKey := pgpkey.NewEphemeral
-	if s.NewKey != nil {
-		newKey = s.NewKey
+	var ownID string
+	if s.purpose == keyshares.Rekey && s.Product == "openbao" {
+		ownID = uuid.NewString()
 	}
-	public, private, err := newKey()
+	public, private, err := s.newKey(ownID)
 	if err != nil {
 		return nil, err
 	}
@@ -75,10 +78,25 @@ func (s *step) start(ctx context.Context, roster keyshares.Roster) (*keyshares.C
 		Purpose: s.purpose, ID: state.Nonce, Stage: keyshares.Approving, For: roster, By: s.call.Client.Name,
 		Started: now(), Tally: keyshares.Tally{Required: s.required},
 	}
-	s.call.Log.Info("started a ceremony", "purpose", s.purpose, "id", state.Nonce, "for", roster.Names(), "threshold", roster.Threshold)
+	if ownID != "" {
+		s.running.ID = ownID
+		s.running.Nonce = state.Nonce
+	}
+	s.call.Log.Info("started a ceremony", "purpose", s.purpose, "id", s.running.ID, "for", roster.Names(), "threshold", roster.Threshold)
 	s.noteRotator(ctx)
 	err = s.save()
 	return s.running, err
+}
+
+// newKey returns the OpenPGP key of a ceremony. If the ceremony has an id of its own, the key states it: see [raftdata.RekeyUserID].
+func (s *step) newKey(ownID string) (public, private []byte, err error) {
+	switch {
+	case s.NewKey != nil:
+		return s.NewKey()
+	case ownID != "":
+		return pgpkey.NewEphemeral(raftdata.RekeyUserID + ownID)
+	}
+	return pgpkey.NewEphemeral("strongroom")
 }
 
 func now() time.Time { return time.Now().UTC().Truncate(time.Second) }
