@@ -28,10 +28,10 @@ variables {
   pki_address       = "https://pki.example.net:8443"
   admins            = ["*.admins.example.net"]
   break_glass       = ["*.glass.example.net"]
-  provisioner       = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
-  backup_recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  provisioner       = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
+  backup_recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   threshold         = 1
-  key_holders       = { alice = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+  key_holders       = { alice = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
 }
 
 run "the_security_group_follows_node_hcl" {

@@ -77,10 +77,10 @@ variables {
   pki_address       = "https://pki.example.net:8200"
   admins            = ["*.admins.example.net"]
   break_glass       = ["*.glass.example.net"]
-  provisioner       = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
-  backup_recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  provisioner       = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
+  backup_recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   threshold         = 1
-  key_holders       = { alice = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+  key_holders       = { alice = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
 }
 
 run "the_defaults_open_nothing_and_name_the_identity_everywhere" {
@@ -333,7 +333,7 @@ run "wrong_variables_are_refused" {
     tags           = { "cost/centre" = "7" }
     dns_record     = { zone_id = "example.net" }
     existing_key   = { id = "https://old.vault.azure.net/keys/unseal" }
-    key_holders    = { alice_m = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+    key_holders    = { alice_m = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
   }
 
   expect_failures = [
@@ -348,7 +348,7 @@ run "names_and_sizes_that_only_azure_would_refuse_are_refused" {
   variables {
     name        = "vault--eu"
     vm_size     = "Standard_D4_v3"
-    key_holders = { Provisioner = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+    key_holders = { Provisioner = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
   }
 
   expect_failures = [var.name, var.vm_size, var.key_holders]

@@ -33,10 +33,10 @@ variables {
   pki_address       = "https://pki.example.net:8200"
   admins            = ["*.admins.example.net"]
   break_glass       = ["*.glass.example.net"]
-  provisioner       = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
-  backup_recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  provisioner       = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"
+  backup_recipients = ["age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75"]
   threshold         = 1
-  key_holders       = { alice = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+  key_holders       = { alice = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
 }
 
 run "the_defaults_open_nothing_to_every_address" {
@@ -331,7 +331,7 @@ run "wrong_variables_are_refused" {
     dns_record       = { zone = "example.net." }
     existing_key     = { id = "projects/keys-1/locations/europe/keyRings/old/cryptoKeys/unseal/cryptoKeyVersions/1" }
     bucket_name      = "Backups"
-    key_holders      = { "alice.m" = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr" }
+    key_holders      = { "alice.m" = "age1wv2ang5u5c4clhxa9ykhe7lartlnxnkcuwfa05cq5fsn6vtsavwqefxl75" }
   }
 
   expect_failures = [
