@@ -2,6 +2,9 @@ package reconcile
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -27,7 +30,7 @@ func (u *up) checkClientListener(p *plan) error {
 	return keeper.CheckClientListener(u.unsealer.lastView())
 }
 
-// credentialRequest accepts an unencrypted disk, on which the node already keeps the key of its own certificate.
+// credentialRequest accepts an unencrypted disk, because the plan has named it: see [planner.exposureWarnings].
 func credentialRequest(r *clusterdir.Run, n clusterdir.Node, due comparison.InForce) (credential.Request, error) {
 	keeper, keepsFiles := r.Provider.(credentialKeeper)
 	names := due.Credentials[n.Name]
@@ -52,10 +55,28 @@ func (p *planner) checkCredentials(context.Context) error {
 	return nil
 }
 
-// credentialWarnings are for a cluster whose servers may be down for want of a new credential.
+// exposureWarnings name the secrets that nodes without encrypted data will store.
+func (p *planner) exposureWarnings() []string {
+	var secrets, nodes []string
+	for _, n := range p.due.OtherConfig {
+		sent := slices.DeleteFunc(slices.Clone(p.due.Credentials[n.Name]), func(name string) bool { return !credential.IsSecret(name) })
+		if len(sent) > 0 && n.Status.Binding == nil {
+			secrets = append(secrets, sent...)
+			nodes = append(nodes, n.Name)
+		}
+	}
+	if nodes == nil {
+		return nil
+	}
+	slices.Sort(secrets)
+	return []string{fmt.Sprintf("The data disks of %s are not encrypted, so whoever copies one can read the new value of %s.",
+		strings.Join(nodes, ", "), strings.Join(slices.Compact(secrets), ", "))}
+}
+
+// credentialWarnings name a command while the cluster is down, because its servers may be down for want of a new credential.
 func (p *planner) credentialWarnings() []string {
 	if !p.isDown() {
-		return nil
+		return p.exposureWarnings()
 	}
 	credentials, _ := p.due.Unsent()
 	var warnings []string

@@ -37,6 +37,9 @@ func (s *story) requireUpToSendChangedCredentials(m *model) {
 	if r := s.run(admin, "imagebuild status prod"); !strings.Contains(r.stdout, name+" has not been sent") {
 		s.t.Errorf("status says:\n%s", r.stdout)
 	}
+	if r := s.run(admin, "imagebuild up prod --dry-run"); !strings.Contains(r.stdout+r.stderr, "can read the new value of "+name) {
+		s.t.Errorf("the plan does not name the secret that unencrypted disks will store: %+v", r)
+	}
 	s.settle()
 	requireOnNodes("second")
 

@@ -85,7 +85,7 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 			unsealing = true
 		case time.Since(since) > settle:
 			return hints.With(errors.New("the server has sealed itself while it applied the snapshot"),
-				r.withAuditRemedy("its log has the reason, such as a full disk; restart the machine, and run the command again"))
+				r.withAuditRemedy("its log has the reason, such as a full disk; restart the server with imagebuild node restart, and run the command again"))
 		}
 	}
 	return r.unconfirmed(errors.Join(context.Cause(ctx), failure))

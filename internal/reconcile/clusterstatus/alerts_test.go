@@ -118,7 +118,7 @@ var counterparts = map[string]counterpart{
 		i.later = 6 * time.Minute
 	}},
 	"ToleranceLow":            {"so 0 can fail", func(i *incident) { i.silence(1) }},
-	"MixedBaselines":          {"does not run on b", func(i *incident) { i.b.Image = operator.Image{Version: "0.1", RootHash: "old"} }},
+	"MixedBaselines":          {"does not run on b", func(i *incident) { i.b.Image.RootHash = "old" }},
 	"RememberedSharesUseless": {"cannot unseal itself", func(i *incident) { i.b.SelfUnseal = &unsealstate.State{Condition: unsealstate.Outdated} }},
 	"NodeNotEnrolled":         {"--remember", func(i *incident) { i.b.SelfUnseal = &unsealstate.State{Condition: unsealstate.Unenrolled} }},
 	"RekeyTorn":               {"Before anything else", func(i *incident) { i.b.Shares.Tear = raftdata.Tear{Damage: "keyring"} }},

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
@@ -123,7 +124,7 @@ func healthyCluster(t *testing.T) *cluster {
 		c.Location.Nodes = append(c.Location.Nodes, host)
 		c.Nodes = append(c.Nodes, clusterdir.Node{Name: name, Node: &nodeclient.Node{Address: host + ":9811"}, Status: &operator.NodeStatus{
 			Node: operator.Node{NodeID: name}, Time: now, Cluster: "prod", APIAddr: "https://" + host + ":8200", GateOpen: true, Members: members,
-			Image:        operator.Image{Version: c.image.Version, RootHash: c.image.RootHash},
+			Image:        operator.Image{Version: c.image.Version, RootHash: c.image.RootHash, FeatureLevel: feature.Current},
 			ConfigDigest: node.Digest(nodeConfig()),
 			Verdict:      &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:       operator.ServerStatus{State: operator.ServerStandby},
@@ -283,7 +284,7 @@ var situations = []struct {
 		c.write(clusterdir.OperatorCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
 	}, Serving, 2, []string{clusterdir.OperatorCA + " in 4 days", "an admin renews it with", "Give Prometheus"}},
 	{"half applied", func(c *cluster) {
-		c.Nodes[1].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
+		c.Nodes[1].Status.Image = operator.Image{Version: "0.1", RootHash: "old", FeatureLevel: feature.Current}
 		c.Nodes[2].Status.ConfigDigest = "old"
 		c.Nodes[0].Status.Members.List = append(c.Members(), operator.Member{NodeID: "d"})
 	}, Serving, 1, []string{"does not run on b", "in effect on c", "4 instead of 3", "3 of 3 voters"}},
@@ -296,7 +297,7 @@ var situations = []struct {
 		[]string{"Directory A reload has not finished on b.", "should apply the directory"}},
 	{"old image on a kept machine", func(c *cluster) {
 		c.Location.Dismissed = c.Location.Nodes[2:]
-		c.Nodes[2].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
+		c.Nodes[2].Status.Image = operator.Image{Version: "0.1", RootHash: "old", FeatureLevel: feature.Current}
 		c.Nodes[2].Status.ConfigDigest = "old"
 	}, Serving, 1, []string{"has given up c", "matches the nodes"}},
 	{"before a move", func(c *cluster) {
