@@ -54,7 +54,8 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 	// The copies go last, so that nothing is lost here while a store cannot be reached.
 	replaced := copiesOf(r.Dir).Replaced()
 	for _, place := range append(places, replaced, copiesOf(r.Dir)) {
-		isSharedFolder := !snapshot.IsStore(place.Name()) && r.Dir.LinksBackups()
+		// The directory of a copy may once have been the original's, or have the team's share mounted in it.
+		isSharedFolder := !snapshot.IsStore(place.Name()) && (r.Dir.LinksBackups() || r.Dir.IsCopy())
 		if isSharedFolder && record.ClusterID == "" {
 			remaining = append(remaining, place.Name())
 			continue
@@ -63,7 +64,7 @@ func Delete(ctx context.Context, r *clusterdir.Run) (remaining []string, _ error
 		if !snapshot.IsStore(place.Name()) && !isSharedFolder {
 			deleted.Ancestors = record.Ancestors
 		}
-		mayBeCopy := isSharedFolder && len(record.Ancestors) > 0
+		mayBeCopy := r.Dir.IsCopy() || isSharedFolder && len(record.Ancestors) > 0
 		if place == replaced && !mayBeCopy { // A roll-back does not know the lineage of the state that it saves.
 			deleted.Own = lineage.Unnamed
 		}

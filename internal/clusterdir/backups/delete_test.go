@@ -112,3 +112,20 @@ func TestCopyDeletesNoAncestorsThroughALink(t *testing.T) {
 		t.Error("the original's backup was deleted")
 	}
 }
+
+func TestCopyDeletesNoAncestorsInItsOwnFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	original := snapshottest.Backup{Recipient: must.Get(agekey.Generate()).Recipient().String()}.Write(t, "drill/backups")
+	r := &clusterdir.Run{Dir: "drill", Provider: cloudPlatform{}}
+	must.NoError(t, r.Dir.BecomeCopy())
+	for _, id := range []string{"id", ""} { // A second run no longer knows the id.
+		must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+			record.ClusterID = id
+			record.SetFamily(record.Family().Serving(lineage.New(time.Now())))
+		}))
+		must.Get(Delete(t.Context(), r))
+		if !(snapshot.File{Directory: "drill/backups"}).Has(original.Archive) {
+			t.Fatalf("with the id %q, the original's backup was deleted", id)
+		}
+	}
+}
