@@ -68,13 +68,16 @@ func (a *Absence) BeginAfter(at time.Time) {
 }
 
 // Narrowed lets the absence begin after the machine's pieces among some heads. A stream that is not among the attributed ones
-// counts by its node's name, which a successor may have too. nameOf returns the name for an address or an id.
+// counts by its node's name, which a successor or a copy may have too. nameOf returns the name for an address or an id.
 func (a Absence) Narrowed(heads, attributed []audittrail.Piece, nameOf func(string) string) Absence {
 	a.Node = nameOf(a.Node)
 	for _, head := range heads {
 		isAttributed := slices.ContainsFunc(attributed, func(p audittrail.Piece) bool { return p.Stream == head.Stream })
+		hasItsLineage := func(p audittrail.Piece) bool { return p.Lineage == head.Lineage }
+		mayBeOfCopy := len(attributed) > 0 && !slices.ContainsFunc(attributed, hasItsLineage)
 		isOfItsTime := a.Until.IsZero() || head.Last.Before(a.Until)
-		if slices.Contains(a.Streams, head.Stream) || !isAttributed && isOfItsTime && nameOf(head.Node) == a.Node {
+		countsByName := !isAttributed && !mayBeOfCopy && isOfItsTime && nameOf(head.Node) == a.Node
+		if slices.Contains(a.Streams, head.Stream) || countsByName {
 			a.BeginAfter(head.Last)
 		}
 	}

@@ -2,6 +2,7 @@ package auditsearch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -20,6 +21,7 @@ const maxListedMonths = 3
 type history struct {
 	listing    *listing
 	identities []age.Identity
+	keptSince  time.Time
 
 	months map[string][]*download // nil until they are needed
 	listed map[string][]offer     // by month
@@ -29,7 +31,7 @@ type history struct {
 }
 
 func (s Search) newHistory() *history {
-	h := &history{identities: s.Identities, listed: map[string][]offer{}}
+	h := &history{identities: s.Identities, keptSince: s.KeptSince, listed: map[string][]offer{}}
 	h.listing = s.newListing(&reporter{onProblem: h.fail, warn: func(string) {}})
 	return h
 }
@@ -71,6 +73,20 @@ func (h *history) backFrom(ctx context.Context, until time.Time) iter.Seq[offer]
 				}
 			}
 		}
+	}
+}
+
+// checkComplete counts a failure for each gap that contains a time, unless its entries may have expired.
+func (h *history) checkComplete(ctx context.Context, at time.Time) {
+	if at.Before(h.keptSince) {
+		return
+	}
+	var chains audittrail.Chains
+	for _, o := range h.offersOf(ctx, monthOf(at)) {
+		chains.Add(o.piece)
+	}
+	for _, gap := range chains.Missing(at, at.Add(creationTime)) {
+		h.fail(errors.New(gap.String()))
 	}
 }
 

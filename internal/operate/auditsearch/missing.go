@@ -3,10 +3,13 @@ package auditsearch
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 )
 
 // reportMissing has one rule: whatever can hide an entry of the period is a problem. It returns the end of the newest piece.
@@ -33,6 +36,7 @@ func (s Search) reportMissing(report *reporter, chains *audittrail.Chains) (end 
 	}
 	if s.IsFolder {
 		s.reportEndOfFolder(report, end)
+		s.reportEndsOfLineages(report, heads, end)
 	}
 	return end
 }
@@ -44,6 +48,22 @@ func (s Search) promisedSince() time.Time {
 		return s.Since
 	}
 	return s.KeptSince
+}
+
+// reportEndsOfLineages keeps the pieces of a copy or of a restored cluster from hiding that the original's have ended.
+func (s Search) reportEndsOfLineages(report *reporter, heads []audittrail.Piece, end time.Time) {
+	ends := map[lineage.ID]time.Time{}
+	for _, head := range heads {
+		if head.Last.After(ends[head.Lineage]) {
+			ends[head.Lineage] = head.Last
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(ends)) {
+		if ends[id].Before(end) && !s.isPast(ends[id]) {
+			report.problem(hints.With(fmt.Errorf("the folder lacks the entries of the lineage %s after %s", id, ends[id].Format(time.RFC3339)),
+				"search the cluster's directory, which knows whether that was a copy, or a cluster that has ended"))
+		}
+	}
 }
 
 // reportEndOfFolder takes a period that has not ended for one that ends with the folder.

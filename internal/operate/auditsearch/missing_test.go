@@ -1,10 +1,12 @@
 package auditsearch
 
 import (
+	"crypto/ed25519"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
+	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
 )
 
@@ -70,4 +72,27 @@ func TestFolderLacksWhatFollowsItsNewestPiece(t *testing.T) {
 			t.Errorf("%+v: %q", c.query, tr.problems)
 		}
 	}
+}
+
+func TestPiecesOfACopyHideNoLossOfTheOriginal(t *testing.T) {
+	tr := threePieces(t)
+	ofOriginal := tr.writers["one"].Head
+	ofCopy := *tr.writers["one"]
+	_, ofCopy.Key, _ = ed25519.GenerateKey(nil)
+	ofCopy.Head = audittrail.Piece{}
+	ofCopy.Lineage = lineage.New(second(40))
+	tr.writers["one"] = &ofCopy
+	tr.seal("one", pair("of a copy", second(50)))
+	tr.Query = Query{Since: second(30), Until: second(45)}
+
+	tr.IsFolder = true
+	tr.requests()
+	expectReports(t, tr.problems, "after 2027-01-31T12:00:20Z")
+
+	tr.IsFolder = false
+	tr.Heads = []audittrail.Piece{ofOriginal}
+	tr.Absences = []auditfetch.Absence{{Node: "one", Reason: "is lost", Until: second(60)}}
+	tr.Absences[0].Add(ofOriginal)
+	tr.requests()
+	expectReports(t, tr.problems, "one is lost, so its entries after 2027-01-31T12:00:20Z")
 }

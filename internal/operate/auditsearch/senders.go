@@ -214,6 +214,7 @@ func (k *senders) findCreator(ctx context.Context, s *sender, decides bool) *sen
 			return creator
 		}
 	}
+	k.history.checkComplete(ctx, s.issued)
 	if decides && k.history.failures > failures {
 		k.report.problem(fmt.Errorf("cannot determine who has created a token at %s: %w", s.issued.UTC().Format(time.RFC3339), k.history.failure))
 	}

@@ -91,7 +91,8 @@ func TestTokenWhoseCreationCannotBeReadIsReported(t *testing.T) {
 
 	tr.store.pieces = slices.Delete(tr.store.pieces, 4, 5)
 	tr.expect("")
-	expectReports(t, slices.Concat(tr.problems, tr.warnings), "who has created 1 token")
+	expectReports(t, tr.problems, "cannot determine who has created a token at")
+	expectReports(t, tr.warnings, "who has created 1 token")
 }
 
 func TestPersonIsFoundByTheOtherLoginsOfTheirEntity(t *testing.T) {
