@@ -90,7 +90,7 @@ func loginVariables(c *cobra.Command) ([]string, error) {
 
 // removeVariable works in fish as in the POSIX shells, because nothing shows reliably which shell will read it. fish has
 // no unset. Its universal variables belong to all of the user's shells, so the second line only hides such a value.
-const removeVariable = `command -v unset >/dev/null && unset %[1]s || set --erase --global %[1]s
+const removeVariable = `command -v unset >/dev/null && unset %[1]s || set -e -g %[1]s
 ! printenv %[1]s >/dev/null || export %[1]s=
 `
 

@@ -20,7 +20,7 @@ import (
 // This file tells a team's shared folder from the local folder that is left at its mount point while it is not mounted.
 // The shared folder contains a marker, whose name is in the [Record].
 
-const markerContent = "imagebuild recognises the team's shared folder by the name of this file. Move it together with the backups.\n"
+const markerContent = "Strongroom recognises the team's shared folder by the name of this file. Move it together with the backups.\n"
 
 // LinksBackups reports whether [BackupsDir] is a link. That includes a relative one, which no fresh clone could follow, but a
 // copy beside the directory does.

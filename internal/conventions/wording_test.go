@@ -20,6 +20,7 @@ var foreignWording = []string{
 	"no space left",                       // the kernel, through the server
 	"already in use", "permission denied", // Vault
 	"Signature expired", "delet", // AWS
+	"-upgrade",         // Terraform
 	"guest-shutdown",   // QEMU
 	"refused",          // gVisor
 	"the evidence is ", // the procedures of the catalogue, which reports store
