@@ -50,6 +50,7 @@ func TestFullAuditDisk(t *testing.T) {
 	if err != nil || full.Available != 0 {
 		t.Errorf("full: %+v, %v", full, err)
 	}
+	eventually.True(t, "the journal has read the last request", time.Minute, func() bool { return strings.Contains(v.journal.text(), `"kv/full/29"`) })
 	for i := range 30 {
 		if !strings.Contains(v.journal.text(), fmt.Sprintf(`"kv/full/%d"`, i)) {
 			t.Errorf("request %d is in no audit log", i)
