@@ -56,7 +56,7 @@ var Changes = []Change{
 	RootAfterLogin,
 	{"openbao", Version{2, 6, 0},
 		"The data no longer contains the nonce of the last rekey.",
-		"A rekey by `imagebuild` stores an id of its own. After a rekey by other means, the holders need `--unchecked`."},
+		"Our rekeys store an id of their own. After a rekey by other means, run `imagebuild unseal --share FILE --unchecked`."},
 	ForwardsToOlder,
 	SealPlugins,
 }
