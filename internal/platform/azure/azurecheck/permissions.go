@@ -17,6 +17,7 @@ var publishPermissions = slices.Concat(
 )
 
 var modulePermissions = account.Permissions{
+	"data.azapi_resource_list":    {"Microsoft.Compute/virtualMachineScaleSets/read"},
 	"data.azurerm_client_config":  nil,
 	"data.azurerm_resource_group": {"Microsoft.Resources/subscriptions/resourceGroups/read"},
 	"data.azurerm_resources":      {"Microsoft.KeyVault/vaults/read"},
