@@ -10,6 +10,7 @@ import (
 
 // Java's clients accept any path, but return a redirect as the result if its host or its port is invalid.
 func TestOnlyThePathOfRetryLocationIsInvalid(t *testing.T) {
+	//lint:ignore SA1007 The location is invalid on purpose.
 	if _, err := url.Parse(httpclient.RetryLocation); err == nil {
 		t.Error("Vault's Go client would follow the location")
 	}

@@ -5,8 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
+	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -15,7 +14,7 @@ import (
 // founderWith returns a node.hcl with a number of shares, and with a line in place of its threshold.
 func founderWith(shares int, line string) string {
 	for i := range shares - 1 {
-		line += fmt.Sprintf("\nshare \"holder-%d\" { age = %q }", i, must.Get(age.GenerateX25519Identity()).Recipient())
+		line += fmt.Sprintf("\nshare \"holder-%d\" { age = %q }", i, must.Get(agekey.Generate()).Recipient())
 	}
 	founder := fmt.Sprintf(founderWithOneShare, `operator { clients = ["10.0.0.1"] }`, "")
 	return strings.Replace(founder, "threshold = 1", line, 1)
