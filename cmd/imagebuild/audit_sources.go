@@ -44,6 +44,10 @@ func (f *auditFlags) sources(c *cobra.Command, args []string) (sources auditfetc
 	case len(args) > 0:
 		if dir := clusterOf(c).dir; dir != "" {
 			sources.Unreadable = dir.CheckBackupsAt(args[0])
+			sources.Absences, err = backups.RecordedLosses(dir)
+			if err != nil {
+				return sources, err
+			}
 		}
 		sources.All, err = auditfetch.InFolder(c.Context(), args[0])
 		if err == nil && len(sources.All) == 0 {

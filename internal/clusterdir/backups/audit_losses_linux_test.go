@@ -126,6 +126,10 @@ func TestLostMachineEndsAllItsStreams(t *testing.T) {
 			if len(searched) != 1 || searched[0].String() != state.Lost[0].String() {
 				t.Errorf("a search has %v", searched)
 			}
+			inFolder := must.Get(RecordedLosses(s.run.Dir))
+			if len(inFolder) != 1 || inFolder[0].String() != state.Lost[0].String() {
+				t.Errorf("a search of a folder has %v", inFolder)
+			}
 		})
 	}
 }

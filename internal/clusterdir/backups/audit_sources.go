@@ -47,6 +47,18 @@ func AuditSources(ctx context.Context, r *clusterdir.Run) (auditfetch.Sources, e
 	return s, ctx.Err()
 }
 
+// RecordedLosses returns the machines that the directory knows to have gone without handing out their last entries.
+func RecordedLosses(dir clusterdir.Directory) ([]auditfetch.Absence, error) {
+	record, err := dir.Record()
+	var losses []auditfetch.Absence
+	for _, machine := range absencesIn(dir, record, clusterdir.View{}) {
+		if machine.isLoss() {
+			losses = append(losses, machine.Absence)
+		}
+	}
+	return losses, err
+}
+
 // namesAllNodes is false if a node has joined since the last up. The platform names none while the whole cluster is off.
 func namesAllNodes(streams clusterdir.AuditStreams, size int) bool {
 	hosts := map[string]bool{}
