@@ -88,9 +88,6 @@ packer-tool:
 plugin-install: packer-tool ## install the plugin where your own Packer looks for it (PACKER=packer)
 	@tools/plugin .build/plugin
 	@$(USERS_PACKER) $(PACKER) plugins install --path .build/plugin/imagebuild $(PLUGIN_SOURCE)
-	@# Scripts written for the first release look for it in our cache.
-	@rm -rf '$(PACKER_PLUGIN_PATH)/$(PLUGIN_SOURCE)'
-	@$(PACKER) plugins install --path .build/plugin/imagebuild $(PLUGIN_SOURCE) >/dev/null
 
 ##@ Image
 

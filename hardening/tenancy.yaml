@@ -82,7 +82,6 @@ controls:
             - strongroom-data.service
             - strongroom-directories.service
             - strongroom-grow.service
-            - strongroom-journal-scrub.service
             - strongroom-journal-size.service
             - strongroom-kernel-lock.service
             - strongroom-network-kernel.service

@@ -334,14 +334,6 @@ var exposures = []remaining{
 		"DeviceAllow=":                     everyService["DeviceAllow="],
 		"RestrictAddressFamilies=~AF_UNIX": "the journal",
 	}},
-	{"strongroom-journal-scrub.service", "off", hostcheckBar, 0.9, map[string]string{
-		"User=/DynamicUser=":               "the journal belongs to root; it has no capabilities",
-		"PrivateDevices=":                  "starts before /tmp is writable, which it needs on Debian 12; DevicePolicy=closed denies the devices",
-		"PrivateUsers=":                    ofHostcheck["PrivateUsers="],
-		"ProcSubset=":                      everyService["ProcSubset="],
-		"DeviceAllow=":                     everyService["DeviceAllow="],
-		"RestrictAddressFamilies=~AF_UNIX": "the journal",
-	}},
 	{"hostcheck-operator-stage@1.service", "off", hostcheckBar, 1.3, without(with(ofSlots, map[string]string{
 		"User=/DynamicUser=": "disks belong to root; it has no capabilities",
 		"PrivateDevices=":    "disks are devices",
@@ -488,7 +480,7 @@ func TestEveryRemainingExposureHasItsReason(t *testing.T) {
 				r = newRootOf(t, checktest.SlotsProfile())
 			case want.unit == "hostcheck-operator-remember@1.service", want.unit == "hostcheck-unseal@start.service":
 				r = newRootOf(t, checktest.SelfUnsealProfile())
-			case want.bar == systemdBar, want.unit == "strongroom-recovery.service", want.unit == "strongroom-journal-scrub.service":
+			case want.bar == systemdBar, want.unit == "strongroom-recovery.service":
 				r = newRootOf(t, encrypted())
 			}
 			overall, points := r.exposure(t, want.unit)

@@ -72,7 +72,7 @@ func readRetention(rule string) (logs.Retention, error) {
 	return retention, err
 }
 
-// startOutbox does nothing without a socket: see [outbox.Client.IsInstalled].
+// startOutbox does nothing without a socket from systemd.
 func startOutbox(ctx context.Context, tasks *errgroup.Group, log *slog.Logger) error {
 	listeners, err := activation.Listeners()
 	if err != nil || len(listeners) == 0 {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/activation"
-	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
@@ -94,33 +93,4 @@ func publishJournalEnd(ctx context.Context, directory string, log *slog.Logger) 
 			log.Error("the backlog of log shipping does not count the audit entries", "error", err)
 		}
 	}
-}
-
-func journalScrubCommand() *cobra.Command {
-	scrub := logs.Scrub{Directory: logs.JournalDirectory, Patience: 24 * time.Hour}
-	var isShipped bool
-	cmd := &cobra.Command{
-		Use:   "journal-scrub",
-		Short: "Erase audit entries from the unencrypted journal (strongroom-journal-scrub.service)",
-		Long: `journal-scrub overwrites and deletes the files of the journal to which an earlier image has written audit entries.
-It must start before journald opens them.`,
-		Args:   cobra.NoArgs,
-		Hidden: true,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			scrub.Log = slog.New(hints.NewTextHandler(os.Stderr, nil))
-			if isShipped {
-				scrub.UploadState = logs.UploadState
-			}
-			if err := scrub.SetAside(); err != nil {
-				return &exit{exitFail, err}
-			}
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // Otherwise the unit's timeout reports it.
-			if err := scrub.Erase(cmd.Context()); err != nil {
-				return &exit{exitFail, err}
-			}
-			return nil
-		},
-	}
-	cmd.Flags().BoolVar(&isShipped, "shipped", false, "wait up to a day for the log receiver to get the files")
-	return cmd
 }

@@ -18,7 +18,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 	onlyForUnits := []string{
 		"attest-service", "audit-room", "audit-upload", "audit-watch", "clock", "data-disk", "data-disk arrange", "install-disk",
 		"install-disk carried", "install-disk network", "journal-size", "operator",
-		"operator-binding", "rebind", "audit-syslog", "journal-scrub",
+		"operator-binding", "rebind", "audit-syslog",
 		"operator-archive", "operator-control", "operator-logs", "operator-probe", "operator-stage", "operator-status", "operator-support",
 		"outbound", "raft-data", "return", "run", "secrets-key", "seed", "seed-move", "slot", "slot accept", "slot give-up", "slot start",
 		"operator-remember", "seal-hold", "self-unseal", "set-time",

@@ -99,7 +99,7 @@ Exit codes:
 		configureCommand(), runCommand(), operatorCommand(), bootstrapCommand(), recoveryCommand())
 	// These serve one unit each, and are hidden from the help.
 	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), auditRoomCommand(), auditUploadCommand(), journalSizeCommand(), dataDiskCommand(), installCommand())
-	cmd.AddCommand(auditSyslogCommand(), journalScrubCommand())
+	cmd.AddCommand(auditSyslogCommand())
 	cmd.AddCommand(secretsKeyCommand(), seedCommand(), seedMoveCommand(), slotCommand())
 	cmd.AddCommand(diagnoseCommands()...)
 	cmd.AddCommand(statusWorkerCommand(), outboundCommand(), setTimeCommand())
@@ -113,7 +113,7 @@ func versionCommand() *cobra.Command {
 		Use:   "version",
 		Short: "Print the version, as --version does",
 		Long: `version prints the version of this program. If the program was not built from a release, the version includes the
-commit, as in 0.5.0-dev+gabc1234.`,
+commit, as in 0.7.0-dev+gabc1234.`,
 		Example: `  hostcheck version`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -81,8 +81,8 @@ func lacksRotation(m *holder.Connection) bool {
 }
 
 func rotationWarning(m *holder.Connection, cluster *connection) string {
-	cause := "The node's release or the policy " + policies.Agent + " is from before 0.6.0, or the agent cannot log in. "
-	remedy := "upgrades the nodes and updates the policies (imagebuild help update-policies)"
+	cause := "The policy " + policies.Agent + " lacks the right to sys/rotate, or the agent cannot log in. "
+	remedy := "updates the policies (imagebuild help update-policies)"
 	if cluster.dir != "" {
 		remedy = "runs " + cluster.commandLine("up")
 	}

@@ -69,10 +69,6 @@ func loginVariables(c *cobra.Command) ([]string, error) {
 		return shell.Variables, err
 	}
 	cluster.run.Say(shell.Note)
-	if v.Location.Proxy != "" && len(v.Location.Entrances) == 0 {
-		cluster.run.Say("warning: release 0.5.0 has started this lab, so a client that ignores VAULT_PROXY_ADDR leaves this computer. " +
-			"Run " + cluster.dir.Command("lab kill") + ", and then " + cluster.dir.Command("up") + ".")
-	}
 	if address := v.ClientURL(cluster.run.Provider.Cluster()); address != "" {
 		cluster.run.Say("This shell trusts the cluster's CA. Clients that trust your own CA connect to " + address + ".")
 	}

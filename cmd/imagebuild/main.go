@@ -147,7 +147,7 @@ func newVersionCommand() *cobra.Command {
 		Use:   "version",
 		Short: "Print the version, as --version does",
 		Long: `version prints the version of this program. If the program was not built from a release, the version includes the
-commit, as in 0.5.0-dev+gabc1234.`,
+commit, as in 0.7.0-dev+gabc1234.`,
 		Example: `  imagebuild version`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {

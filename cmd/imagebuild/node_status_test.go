@@ -86,11 +86,11 @@ func statusOfLevel(level feature.Level) worker.Handler {
 func TestNodeThatIsTooOldIsRefusedOnce(t *testing.T) {
 	site := operatortest.NewSite(t)
 	site.Start("oldest", worker.Handlers{operator.Status: statusOfLevel(feature.Oldest)})
-	old := site.Start("too-old", worker.Handlers{operator.Status: statusOfLevel(0)})
+	old := site.Start("too-old", worker.Handlers{operator.Status: statusOfLevel(feature.Oldest - 1)})
 	contextFile := site.ContextFile(site.Issue(operator.Admin))
 	for _, command := range []string{"status", "reboot --yes --all", "reload --yes --node " + old.Address, "recover --yes --all"} {
 		code, stdout, stderr := cli(strings.Fields("node " + command + " --context-file " + contextFile)...)
-		if code != exitFailure || strings.Count(stdout+stderr, "upgrade through release 0.5.0") != 1 {
+		if code != exitFailure || strings.Count(stdout+stderr, "upgrade through release 0.6.0") != 1 {
 			t.Errorf("%s: exit status %d:\n%s%s", command, code, stdout, stderr)
 		}
 	}

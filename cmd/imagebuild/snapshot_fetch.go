@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
@@ -272,22 +271,17 @@ func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
 
 // checkMayFetch returns one error if the nodes would refuse each request. They report any other failure themselves.
 func checkMayFetch(c *cobra.Command, statuses auditfetch.Statuses) error {
-	var refusal error
 	for _, s := range statuses {
 		if s.Err != nil {
 			continue
 		}
 		hello, err := s.Node.Hello(c.Context())
-		switch {
-		case err != nil || hello.Client.Role.Includes(operator.Fetcher):
+		if err != nil || hello.Client.Role.Includes(operator.Fetcher) {
 			return nil
-		case s.Result.Image.FeatureLevel.Has(feature.SafeDefaults):
-			return notAFetcher(clusterOf(c), hello.Client)
 		}
-		refusal = hints.With(errors.New("the nodes run a release before 0.6.0, which hands out backups only to admins"),
-			"have an admin roll out a current image, which knows the role fetcher")
+		return notAFetcher(clusterOf(c), hello.Client)
 	}
-	return refusal
+	return nil
 }
 
 // notAFetcher prefers the directory's word, because a provisioner is a reader to the nodes.

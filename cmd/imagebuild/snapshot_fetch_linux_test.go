@@ -39,7 +39,7 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 		t.Errorf("an operator: exit status %d, %s", code, stderr)
 	}
 	code, out, stderr := fetch(operator.Fetcher)
-	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.5.0") {
+	if code != exitFailure || !strings.Contains(out, storedArchive) || !strings.Contains(stderr, "before 0.6.0") {
 		t.Errorf("exit status %d:\n%s%s", code, out, stderr)
 	}
 	if code, out, stderr := fetch(operator.Admin, "--node", current.Address); code != exitOK || out+stderr != "" {
@@ -47,16 +47,6 @@ func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	}
 	if code, _, stderr := fetch(operator.Admin, "--from-store"); code != exitUsage {
 		t.Errorf("--from-store: exit status %d, %s", code, stderr)
-	}
-}
-
-func TestSnapshotFetchTellsAFetcherThatTheNodeIsTooOld(t *testing.T) {
-	site := operatortest.NewSite(t)
-	site.Start("earlier", worker.Handlers{operator.Status: statusOfLevel(feature.Oldest)})
-	asSuchANodeSeesAFetcher := site.Issue(operator.Reader)
-	code, _, stderr := cli("snapshot", "fetch", t.TempDir(), "--context-file", site.ContextFile(asSuchANodeSeesAFetcher))
-	if code != exitFailure || !strings.Contains(stderr, "roll out a current image") || strings.Contains(stderr, "with the role admin") {
-		t.Errorf("exit status %d, %s", code, stderr)
 	}
 }
 

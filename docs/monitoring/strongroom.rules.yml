@@ -14,16 +14,12 @@ groups:
           or on (instance) max by (instance, node) (up{job="strongroom"}) * on (instance) group_left (cluster)
           topk by (instance) (1, max by (instance, cluster) (last_over_time(hostcheck_node_info[1d])))
       - record: instance:hostcheck_server_state:info
-        # Agents of 0.5.0 do not report the state. Their servers are taken to serve, unless they wait to be unsealed.
         expr: >-
           (instance:hostcheck_agent:up == 1) * on (instance) group_left (state) topk by (instance) (1, hostcheck_server_state)
-          or on (instance) label_replace(
-            instance:hostcheck_agent:up == 1 and on (instance) hostcheck_join_state{hostcheck_join_state="unseal"} == 1, "state", "sealed", "", "")
-          or on (instance) label_replace(instance:hostcheck_agent:up == 1, "state", "unreported", "", "")
           or on (instance) label_replace(instance:hostcheck_agent:up + 1, "state", "unreachable", "", "")
       - record: instance:hostcheck_serving:info
         # A standby is connected to an active node, which may be one that Prometheus cannot see.
-        expr: instance:hostcheck_server_state:info{state=~"active|standby|unreported"}
+        expr: instance:hostcheck_server_state:info{state=~"active|standby"}
       - record: cluster:hostcheck_started:info
         # A cluster that waits for its first start is not down. The last line remembers a cluster for as long as it has targets.
         expr: >-
@@ -216,7 +212,7 @@ groups:
           summary: "A CA of the login role {{ $labels.role }} that {{ or $labels.node $labels.instance }} has read expires within 30 days, or has expired"
           description: "After that date its certificates cannot log in. Change the CA, or remove it if nobody uses it: see imagebuild help change-root-ca."
       - alert: StrongroomRolesUnreadable
-        expr: hostcheck_roles_readable == 0 unless on (instance) instance:hostcheck_server_state:info{state!~"active|standby|unreported"}
+        expr: hostcheck_roles_readable == 0 unless on (instance) instance:hostcheck_server_state:info{state!~"active|standby"}
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -211,29 +211,6 @@ tests:
               summary: "prod-1 still uses its fallback certificate"
               description: "Its issuer has not given it a certificate of its own. The journal of hostcheck-configure.service says why: see imagebuild help renew-certificates."
 
-  # A node and the scrape jobs of 0.5.0: it serves, loses its power, and comes back sealed.
-  - interval: 1m
-    input_series:
-      - {series: 'up{job="strongroom", instance="n1"}', values: '1x9 0x9 1x9'}
-      - {series: 'hostcheck_node_info{job="strongroom", instance="n1", cluster="old"}', values: '1x9 stale _x9 1x9'}
-      - {series: 'hostcheck_join_state{job="strongroom", instance="n1", hostcheck_join_state="unseal"}', values: '0x9 stale _x9 1x9'}
-    alert_rule_test:
-      - {alertname: StrongroomNoActiveNode, eval_time: 9m}
-      - alertname: StrongroomNoActiveNode
-        eval_time: 19m
-        exp_alerts:
-          - exp_labels: {severity: critical, cluster: old}
-            exp_annotations:
-              summary: "The cluster old has no active node: n1 is unreachable"
-              description: "No agent answers. Check the machines' power, and the network from Prometheus: see imagebuild help power-cut."
-      - alertname: StrongroomNoActiveNode
-        eval_time: 25m
-        exp_alerts:
-          - exp_labels: {severity: critical, cluster: old}
-            exp_annotations:
-              summary: "The cluster old has no active node: n1 is sealed"
-              description: "No client is served until enough servers are unsealed. imagebuild status says who has to act: see imagebuild help power-cut."
-
   # The certificates expire, and only the job without TLS gets an answer.
   - interval: 1m
     input_series:

@@ -70,7 +70,7 @@ const flushTimeout = time.Minute
 // saveAuditTrail returns nil when the object stores have this node's audit entries, or if there is no such store. It
 // stops a retired server first, which would otherwise go on writing entries.
 func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
-	if a.Outbox == nil || !a.Outbox.IsInstalled() {
+	if a.Outbox == nil {
 		return nil
 	}
 	settings, err := node.ReadAuditTrail(a.Outbox.Root)

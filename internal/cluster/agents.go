@@ -140,19 +140,9 @@ func (a *Agents) get(ctx context.Context, client *http.Client, host, endpoint st
 		return nil, err
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, agentRefusal{host, response.StatusCode}
+		return nil, fmt.Errorf("the agent at %s has answered with status %d", host, response.StatusCode)
 	}
 	return content, nil
-}
-
-// agentRefusal is an answer with another status than 200.
-type agentRefusal struct {
-	host   string
-	status int
-}
-
-func (r agentRefusal) Error() string {
-	return fmt.Sprintf("the agent at %s has answered with status %d", r.host, r.status)
 }
 
 // AnyListens reports whether something accepts connections at one of these Raft addresses.

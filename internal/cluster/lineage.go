@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
@@ -68,11 +66,6 @@ func (j *Joiner) takeLineage(ctx context.Context, host string) error {
 
 func (a *Agents) lineageOf(ctx context.Context, host string) (lineage.ID, error) {
 	line, err := a.get(ctx, a.clientFor(a.others([]string{host})[host]), host, lineage.Endpoint)
-	// An agent of 0.5.0 has no such page, and refuses a member all pages that it does not know.
-	refusal, _ := errors.AsType[agentRefusal](err)
-	if refusal.status == http.StatusNotFound || refusal.status == http.StatusForbidden {
-		return lineage.Unnamed, nil
-	}
 	if err != nil {
 		return lineage.Unnamed, err
 	}

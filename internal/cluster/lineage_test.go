@@ -27,8 +27,7 @@ func (a *activeAgent) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestStandbyTakesTheLineageOfTheActiveNode(t *testing.T) {
 	for status, want := range map[int]lineage.ID{
-		http.StatusOK: clustersLineage, http.StatusForbidden: lineage.Unnamed, http.StatusNotFound: lineage.Unnamed,
-		http.StatusServiceUnavailable: drawnLineage,
+		http.StatusOK: clustersLineage, http.StatusForbidden: drawnLineage, http.StatusServiceUnavailable: drawnLineage,
 	} {
 		agent := &activeAgent{}
 		j := New(Options{Identity: node.Identity{ClusterAddr: "https://10.0.0.2:8201"}, Local: "https://10.0.0.2:8200", StateDir: t.TempDir(),

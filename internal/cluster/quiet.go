@@ -192,7 +192,7 @@ func (w *QuietWatch) allFollow(ctx context.Context) bool {
 	return true
 }
 
-// quiet returns the zero report if an agent does not answer, or is 0.5.0's, which has no such report.
+// quiet returns the zero report if an agent does not answer.
 func (a *Agents) quiet(ctx context.Context, host string) (report quietReport) {
 	c, isOther := a.others([]string{net.JoinHostPort(host, a.port)})[host]
 	if !isOther {

@@ -18,7 +18,7 @@ func TestNodesThatAreTooOldHaveOneFaultAndAreNotLost(t *testing.T) {
 		v.Nodes = append(v.Nodes, n)
 	}
 	lines := v.Diagnose("prod").Lines()
-	if len(lines) != 1 || !strings.Contains(lines[0], "vault-1, vault-2") || !strings.Contains(lines[0], "upgrade through release 0.5.0") {
+	if len(lines) != 1 || !strings.Contains(lines[0], "vault-1, vault-2") || !strings.Contains(lines[0], "upgrade through release 0.6.0") {
 		t.Errorf("got %q", lines)
 	}
 }

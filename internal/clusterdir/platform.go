@@ -45,8 +45,6 @@ type Cluster struct {
 	NeedsHolders bool
 	// Adopted means that the cluster was there before the directory, so up never initialises it.
 	Adopted bool
-	// HasScraperCredentials means that node.hcl sets telemetry.basic_auth or telemetry.client_ca.
-	HasScraperCredentials bool
 	// InContainers means that the nodes are the containers of a lab.
 	InContainers bool
 }

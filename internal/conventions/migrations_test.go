@@ -83,7 +83,7 @@ func TestEachMigrationHasASampleThatItsTestReads(t *testing.T) {
 
 func TestOnlyListedMigrationsKnowOldReleases(t *testing.T) {
 	oldReleases := []string{"f9a2ad0", "f9090bda", "14af6f49", "cbeeee6f", "a84684a9"}
-	for _, version := range []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0"} {
+	for _, version := range []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"} {
 		oldReleases = append(oldReleases, "Release "+version, "release "+version, "before "+version, "up to "+version, "of "+version)
 	}
 	forTests := regexp.MustCompile(`_test\.go$|/testdata/|^internal/conventions/`)

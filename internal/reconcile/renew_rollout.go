@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node"
@@ -33,22 +32,14 @@ func (u *up) upgrade(ctx context.Context) error {
 	defer disk.Close()
 	request := nodeops.Upgrade{Image: image}
 
-	// A rollout needs a token, a quorum without each node, and the report of each member's agent.
-	canRollOut := v.IsEstablished() && !u.cannotSpareNode(v) && !hasOldServers(u.Run, v) && !u.hidesReports(v)
+	// A rollout needs a token, and a quorum without each node.
+	canRollOut := v.IsEstablished() && !u.cannotSpareNode(v) && !hasOldServers(u.Run, v)
 	if !canRollOut {
 		return u.upgradeNodes(ctx, request)
 	}
 	return u.rollOut(ctx, v, rollout.Files{InPlace: true}, func(r *rollout.Rollout) {
 		r.InPlace = rollout.NodeSlots{Session: v.Session, Runner: u.runner(), Request: request}
 	})
-}
-
-// hidesReports reports whether an agent of 0.5.0 accepts only the credentials of the telemetry block.
-func (u *up) hidesReports(v clusterdir.View) bool {
-	isEarlier := func(n clusterdir.Node) bool {
-		return n.Answers() && !n.Status.Image.FeatureLevel.Has(feature.SafeDefaults)
-	}
-	return u.Provider.Cluster().HasScraperCredentials && slices.ContainsFunc(v.Nodes, isEarlier)
 }
 
 func (u *up) replaceMachines(ctx context.Context, prepare func(context.Context) (rollout.Replacement, error)) error {

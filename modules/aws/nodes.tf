@@ -82,8 +82,8 @@ resource "aws_launch_template" "node" {
     }
 
     precondition {
-      condition     = !(var.instance_refresh && local.image_ignores_launching)
-      error_message = "instance_refresh requires an image of 0.6.0 or later. Set it to false, and use imagebuild rollout."
+      condition     = !local.has_our_tags || local.image_level >= 6
+      error_message = "The image is from a release before 0.6.0, whose nodes never release the launch hook. Bake it again."
     }
 
     precondition {
@@ -100,17 +100,16 @@ resource "aws_launch_template" "node" {
 
 locals {
   # Releases before 0.6.0 have published their images without a level. An AMI of another account shows no tags at all.
-  has_our_tags            = can(data.aws_ami.node.tags["strongroom:registration"])
-  image_level             = try(tonumber(data.aws_ami.node.tags["strongroom:feature-level"]), 0)
-  image_ignores_launching = local.has_our_tags && local.image_level < 6
+  has_our_tags = can(data.aws_ami.node.tags["strongroom:registration"])
+  image_level  = try(tonumber(data.aws_ami.node.tags["strongroom:feature-level"]), 0)
 
   # A machine whose node does not answer is neither taken into service nor released.
   hooks = {
     launch = {
       name       = "strongroom-launch"
       transition = "autoscaling:EC2_INSTANCE_LAUNCHING"
-      timeout    = local.image_ignores_launching ? 30 : 600
-      result     = local.image_ignores_launching ? "CONTINUE" : "ABANDON"
+      timeout    = 600
+      result     = "ABANDON"
     }
     retire = {
       name       = "strongroom"

@@ -105,7 +105,7 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(names("Active node", "The node that answers the clients of each cluster.", serverState(`state="active"`), good, "NONE", bad)).
 		WithPanel(number("Clusters down", "Clusters that have started, and have no active node. This needs the recording rules.", `count(cluster:hostcheck_outage:info{cluster=~"$cluster"}) or vector(0)`, good, bad)).
 		WithPanel(names("Sealed nodes", "They serve nobody and cast no vote until they are unsealed.", serverState(`state="sealed"`), bad, "None", good)).
-		WithPanel(number("Nodes not serving", "Nodes that are sealed, down, cut off or unreachable.", `count(`+serverState(`state!~"active|standby|unreported"`)+`) or vector(0)`, good, bad)).
+		WithPanel(number("Nodes not serving", "Nodes that are sealed, down, cut off or unreachable.", `count(`+serverState(`state!~"active|standby"`)+`) or vector(0)`, good, bad)).
 		WithPanel(lines("Errors", "Responses a second with a status of 4xx or 5xx, and requests that the audit devices have refused. OpenBao and older releases of Vault count only the latter.", 8, "reqps",
 			query(`sum by (cluster, type) (`+ofServer(`rate(vault_core_response_status_code{type=~"4xx|5xx"}[5m])`)+`)`, "{{cluster}} {{type}}")).
 			WithTarget(query(`sum by (cluster) (`+ofServer(`rate(vault_audit_log_request_failure[5m])`)+`)`, "{{cluster}} refused by audit").RefId("B"))).
@@ -126,11 +126,11 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(stacked("Nodes by verdict", "Result of the last verification. Nodes whose agent is down are missing.", 12,
 			query(`sum by (hostcheck_verdict) (`+here(`hostcheck_verdict{job="$job"}`)+`)`, "{{hostcheck_verdict}}"))).
 		WithPanel(listing("Failed and unknown controls", "The reason and the fix are in the node's /report.", 12,
-			`sum by (instance, node, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
+			`sum by (instance, node, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Drift")).
 		WithPanel(lines("Failed and unknown controls", "Number of nodes for each control.", 12, "short",
-			query(`count by (check) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`, "{{check}}"))).
+			query(`count by (check) (`+here(`(hostcheck_check_status{job="$job", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`, "{{check}}"))).
 		WithPanel(lines("Drift", "Number of times that a control stopped passing, in five minutes.", 12, "short",
 			query(`sum by (check) (`+here(`increase(hostcheck_drift_total{job="$job"}[5m])`)+`) > 0`, "{{check}}"))).
 		WithPanel(states("Verdict of each node", "Select a single cluster if there are many nodes.", 24,

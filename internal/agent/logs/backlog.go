@@ -30,6 +30,8 @@ const UploadState = "/var/lib/private/strongroom-ship/state"
 // JournalDirectory is the directory of the persistent journal.
 const JournalDirectory = "/var/log/journal"
 
+const activeJournal = "system.journal"
+
 // The audit entries have a journal and a shipper of their own. The agent may not read that journal, so
 // hostcheck-syslog.service copies its header.
 const (

@@ -39,7 +39,7 @@ type NodeStatus struct {
 	InForce InForce `json:"in_force,omitzero"`
 	// ConfigureError is why the last attempt to apply node.hcl has failed.
 	ConfigureError string `json:"configure_error,omitempty"`
-	// ConfigureMessage and ConfigureHint are its two parts. A node of 0.5.0 sends neither.
+	// ConfigureMessage and ConfigureHint are its two parts.
 	ConfigureMessage string `json:"configure_message,omitempty"`
 	ConfigureHint    string `json:"configure_hint,omitempty"`
 	GateOpen         bool   `json:"gate_open"`
@@ -67,16 +67,15 @@ type NodeStatus struct {
 	Binding *binding.Status `json:"binding,omitempty"`
 	// Backups is nil without a snapshot block, and without a running agent.
 	Backups *BackupStatus `json:"backups,omitempty"`
-	// Audit is nil on a node that has never had a snapshot block, and on nodes of 0.5.0.
+	// Audit is nil on a node that has never had a snapshot block.
 	Audit *AuditStatus `json:"audit,omitempty"`
 	// Blocked are the server's connections that the firewall has refused lately.
 	Blocked []node.BlockedConnection `json:"blocked,omitempty"`
 	// Leases is nil except on the active node.
 	Leases *leases.Status `json:"leases,omitempty"`
-	// RootTokens are the names of those that the active node has found. Nodes of 0.5.0 report none.
+	// RootTokens are the names of those that the active node has found.
 	RootTokens []string `json:"root_tokens,omitempty"`
 
-	// Warnings are absent on nodes of 0.5.0.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
@@ -152,7 +151,7 @@ const (
 type ServerStatus struct {
 	State   string `json:"state"`
 	Version string `json:"version,omitempty"`
-	// ClusterID is empty unless the server is unsealed, and on nodes of 0.5.0.
+	// ClusterID is empty unless the server is unsealed.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Role is "leader", "follower" or "non-voter", and empty unless the server is unsealed.
 	Role           string `json:"raft_role,omitempty"`

@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"net/http"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -26,13 +24,6 @@ import (
 // Client uses the outbox of this node.
 type Client struct {
 	Root string
-}
-
-// IsInstalled is false on a host that was hardened before 0.6.0 and has got a newer package. Its baseline and its AppArmor
-// profiles allow no outbox, so systemd does not open the socket.
-func (c Client) IsInstalled() bool {
-	_, err := os.Stat(filepath.Join(c.Root, SocketPath))
-	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // Seal returns when all entries that the server had written are in pieces. Their upload begins at once. Without a

@@ -102,7 +102,7 @@ func (o *Outbox) isOverdue() bool {
 	return o.unsealedBytes > 0 && waited >= delay
 }
 
-// seal lets requests in after each piece, because the files that 0.5.0 has left unsealed can take minutes.
+// seal lets requests in after each piece, because the files from before a snapshot block can take minutes.
 func (o *Outbox) seal(ctx context.Context, selected selection) error {
 	var g goal
 	err := o.step(ctx, func() (err error) {

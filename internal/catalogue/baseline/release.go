@@ -8,7 +8,7 @@ import (
 )
 
 // CheckRelease refuses the baseline of a host that was hardened before [feature.Oldest]. A baseline states no level, but
-// the node's firewall has had the set left_out since then. packaging/preinstall applies the same rule.
+// the node's firewall has had the set api_peers since then. packaging/preinstall applies the same rule.
 func (b *Baseline) CheckRelease() error {
 	var sets []string
 	for _, c := range b.Controls {
@@ -18,7 +18,7 @@ func (b *Baseline) CheckRelease() error {
 			}
 		}
 	}
-	if slices.Contains(sets, "cluster_peers") && !slices.Contains(sets, "left_out") {
+	if slices.Contains(sets, "cluster_peers") && !slices.Contains(sets, "api_peers") {
 		return feature.Level(0).Check("this host's baseline")
 	}
 	return nil

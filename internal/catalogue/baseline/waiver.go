@@ -89,8 +89,8 @@ func ParseWaivers(file string, content []byte) (*Waivers, error) {
 	return w, nil
 }
 
-// procedureInCloud maps a control to the procedure that takes its place in a cloud. A file may still waive the control, because it serves other
-// platforms too, or was written for 0.5.0.
+// procedureInCloud maps a control to the procedure that takes its place in a cloud. A file may still waive the control, because it may serve other
+// platforms too.
 var procedureInCloud = map[string]string{
 	"data-encrypted":          "data-encrypted-by-provider",
 	"firmware-secure-boot-on": "firmware-boot-by-provider",

@@ -26,7 +26,7 @@ func EncodeConfigureFailure(err error) []byte {
 	return record
 }
 
-// DecodeConfigureFailure reads the content of [ConfigureErrorPath]. In a capture, and from 0.5.0, that is plain text.
+// DecodeConfigureFailure reads the content of [ConfigureErrorPath]. In a capture, that is plain text.
 func DecodeConfigureFailure(record []byte) ConfigureFailure {
 	var f ConfigureFailure
 	if json.Unmarshal(record, &f) != nil {

@@ -9,15 +9,13 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
-// Level includes all features of the lower levels. Images and nodes before [Oldest] state none, which is zero.
+// Level includes all features of the lower levels. Images and nodes that state none have zero.
 type Level int
 
 // Manifests contain these numbers, so they never change.
 const (
 	// Oldest is the level of the oldest nodes and images that this release manages.
-	Oldest Level = 5
-	// SafeDefaults is what 0.6.0 has added to node.hcl and to the nodes.
-	SafeDefaults Level = 6
+	Oldest Level = 6
 	// SafeForTeams is what 0.7.0 has added to node.hcl and to the nodes.
 	SafeForTeams Level = 7
 	// Current is the level of the images that this program bakes.
@@ -25,7 +23,7 @@ const (
 )
 
 // oldestRelease is the release whose level is [Oldest].
-const oldestRelease = "0.5.0"
+const oldestRelease = "0.6.0"
 
 // ErrTooOld is the refusal of everything below [Oldest].
 var ErrTooOld = errors.New("a release before " + oldestRelease + ", which this release does not manage")

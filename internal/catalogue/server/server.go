@@ -70,9 +70,8 @@ func (p Product) Variables() map[string]string {
 	}
 }
 
-// RecoveryUnits returns the name of the unit that runs the server in recovery mode, and the name that it has instead on a host that 0.5.0
-// has hardened with a site's unit of the first name.
-func (p Product) RecoveryUnits() (usual, other string) {
-	name := strings.TrimSuffix(p.Unit, ".service")
-	return name + "-recovery.service", name + "-recovery-strongroom.service"
+// RecoveryUnit returns the name of the unit that runs the server in recovery mode. It shares the drop-ins of the server's unit,
+// and so its sandbox.
+func (p Product) RecoveryUnit() string {
+	return strings.TrimSuffix(p.Unit, ".service") + "-recovery.service"
 }

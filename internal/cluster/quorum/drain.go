@@ -55,9 +55,6 @@ func RequestDrain(client *http.Client, request *http.Request, id string) (DrainS
 		return status, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusNotFound {
-		return status, errors.New("its agent is of release 0.5.0")
-	}
 	if response.StatusCode != http.StatusOK {
 		return status, fmt.Errorf("its agent responds with %s", response.Status)
 	}
@@ -120,7 +117,7 @@ func (r *Removal) awaitDrain(ctx context.Context) error {
 		return err
 	}
 	if err := r.tellAgent(ctx, true); err != nil {
-		// Agents of 0.5.0 do not drain, and a node with a broken agent has to be removable.
+		// A node with a broken agent has to be removable.
 		r.warnNotDrained(ctx, err)
 		r.drain = drain{}
 	}

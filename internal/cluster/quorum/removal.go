@@ -291,7 +291,7 @@ func (r *Removal) checkFree(ctx context.Context) error {
 		return nil
 	case held.By != "":
 		return LockedError(held.Holder + " is being removed by " + held.By)
-	case held.Does != "": // A node of 0.5.0 leaves its lock behind, which may thus be months old.
+	case held.Does != "": // A node that has lost its power leaves its lock behind, which may thus be months old.
 		return LockedError(fmt.Sprintf("making sure that %s has finished %s, which then takes up to %s", held.Holder, held.Does, r.Expiry))
 	}
 	return LockedError(held.Holder + " is leaving")

@@ -49,7 +49,7 @@ type State struct {
 	Removed bool   `json:"removed,omitempty"` // the server has recorded its removal from the cluster
 	Copies  []Copy `json:"copies,omitempty"`  // the oldest first
 	NoRoom  string `json:"no_room,omitempty"` // why a recovery could not keep its copy
-	// NoRoomHint is empty from a node of 0.5.0, which includes it in NoRoom.
+	// NoRoomHint is the remedy for NoRoom.
 	NoRoomHint string `json:"no_room_hint,omitempty"`
 	// LeftOut are the members that recoveries of this server have left out, and where its log ended at that time.
 	LeftOut map[string]Position `json:"left_out,omitempty"`

@@ -31,8 +31,7 @@ type Listed struct {
 	Manifest  *Manifest  `json:"manifest,omitempty"`
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	Problem   string     `json:"problem,omitempty"`
-	// Reading is nil in the listing of a node of 0.5.0.
-	Reading *Reading `json:"reading,omitempty"`
+	Reading   Reading    `json:"reading,omitzero"`
 	// Vanished means that only the manifest is left. Only [ListLatest] returns such an archive.
 	Vanished bool `json:"vanished,omitempty"`
 }
@@ -152,9 +151,9 @@ func (a *Listed) describe(ctx context.Context, s Sink, there Contents) error {
 	if a.Vanished {
 		return ErrVanished
 	}
-	a.Reading = new(there.Reading(a.Name))
+	a.Reading = there.Reading(a.Name)
 	if IsStore(s.Name()) { // A folder may contain copies, which the node has never seen.
-		a.Reading = new(there.readingOfWritten(m))
+		a.Reading = there.readingOfWritten(m)
 	}
 	if a.Reading.Damaged {
 		return fmt.Errorf("damaged: a reading on %s has found other bytes than its manifest describes", a.Reading.At.Format(time.DateOnly))

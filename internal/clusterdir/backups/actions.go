@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
@@ -104,10 +103,7 @@ func (s *restorer) upload(ctx context.Context, _ clusterdir.View, t target) erro
 // restart makes the server forget the threshold and the Raft certificate of the temporary cluster.
 func (s *restorer) restart(ctx context.Context, _ clusterdir.View, t target) error {
 	s.Say("Restarting the server of " + t.Name + " with the backup's data.")
-	request := messages.StopParameters{RiskQuorum: true}
-	if t.Status.Image.FeatureLevel.Has(feature.SafeDefaults) {
-		request.Restored = s.manifest.ClusterID
-	}
+	request := messages.StopParameters{RiskQuorum: true, Restored: s.manifest.ClusterID}
 	if err := t.change(ctx, operator.Restart, request); err != nil {
 		return err
 	}

@@ -99,26 +99,6 @@ func (m *team) editGrants(change func(record map[string]any)) {
 	m.write(clusterdir.GrantsFile, string(must.Get(json.Marshal(record))))
 }
 
-func TestJobsOutlastARunOfAnEarlierRelease(t *testing.T) {
-	m := withJob(t, clusterdir.Provisioner)
-	var jobs any
-	m.editGrants(func(record map[string]any) {
-		if people := string(must.Get(json.Marshal(record["people"]))); strings.Contains(people, "dave") {
-			t.Errorf("release 0.5.0 refuses these people: %s", people)
-		}
-		jobs = record["jobs"]
-		delete(record, "jobs")
-	})
-	m.remove("keys/provisioners/dave.pub")
-	m.remove("keys/admins/bob.pub")
-	m.apply("Remove the admin bob", "new directory key")
-
-	m.editGrants(func(record map[string]any) { record["jobs"] = jobs })
-	m.write("keys/provisioners/dave.pub", publicKey("dave"))
-	m.apply("Renew the certificate of the provisioner dave")
-	must.Get(m.provisioners())
-}
-
 func TestForeignLoginInTheRecordIsRefused(t *testing.T) {
 	m := withJob(t, clusterdir.Provisioner)
 	other := newTeam(t, makeKeys())

@@ -31,8 +31,7 @@ type grants struct {
 	// Directory tells this directory and its copies from others whose cluster has the same name.
 	Directory string  `json:"directory"`
 	People    []Grant `json:"people"`
-	// Jobs is used only in the file, where it lists the fetchers and provisioners apart. Release 0.5.0 keeps this field as it
-	// is, but would refuse their roles among the People, and its holders could not unseal.
+	// Jobs is used only in the file, where it lists the fetchers and provisioners apart.
 	Jobs []Grant `json:"jobs,omitempty"`
 	// HadProvisioners means that the server may have a provisioner's role, even if none is listed now.
 	HadProvisioners bool `json:"had_provisioners,omitempty"`

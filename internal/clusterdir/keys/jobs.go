@@ -18,10 +18,6 @@ import (
 // isJob reports whether the person is a fetcher or a provisioner.
 func (p Person) isJob() bool { return p.Role == operator.Fetcher || p.Role == clusterdir.Provisioner }
 
-func (g Grant) isFrom(ca *x509.Certificate) bool {
-	return g.CA == fingerprint(ca.RawSubjectPublicKeyInfo)
-}
-
 // loginHeading precedes the second certificate in the grant of a provisioner.
 const loginHeading = "# For the login to the server:\n"
 

@@ -126,9 +126,6 @@ func (p *planner) needsRenewal(g Grant) bool {
 	if len(g.Certificates) == 0 {
 		return true
 	}
-	if g.isJob() && !slices.ContainsFunc(p.cas, g.isFrom) { // Release 0.5.0 leaves the jobs out when it replaces the CAs.
-		return true
-	}
 	if login, err := certificates.Parse([]byte(g.Login)); err == nil {
 		roots, _, _ := pki.ReadCertificates(p.run.Dir.Path(clusterdir.ClusterCA)) // Every connection reports the error.
 		if len(roots) > 0 && isEnding(login[0].NotAfter, roots[:1]) {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node"
@@ -31,8 +30,8 @@ type variant struct {
 	founder founder // zero: no bootstrap block is added
 	// leaving are the hosts of members whose machine blocks were deleted.
 	leaving []string
-	// level is that of the nodes which get the file. It decides only about settings that older nodes can do without.
-	level feature.Level
+	// isCompared leaves out the derived peer_networks, which the applied settings do not record.
+	isCompared bool
 }
 
 // purpose says what a node with an empty disk does.
@@ -179,7 +178,7 @@ func (d derivation) admitPeers(firewall *section, self member, leaders []member)
 		}
 	}
 	firewall.setList("cluster_peers", admitting(stated, slices.Concat(unique(hosts), d.leaving)))
-	if d.level.Has(feature.SafeDefaults) {
+	if !d.isCompared {
 		isHost := func(network string) bool { return slices.Contains(hosts, network) }
 		firewall.setList("peer_networks", admitting(firewall.list("peer_networks"), slices.DeleteFunc(unique(networks), isHost)))
 	}

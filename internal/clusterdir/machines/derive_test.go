@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -116,22 +115,6 @@ func TestChangedKeysReachAnInventoryThatIsOpen(t *testing.T) {
 	}
 }
 
-// A clone without the image takes it for one of this release, and a run that upgrades the nodes begins with the old one.
-func TestEachNodeGetsWhatItsReleaseAccepts(t *testing.T) {
-	s := newSite(t)
-	n := s.start()[1]
-	for _, image := range []feature.Level{feature.SafeDefaults - 1, feature.SafeDefaults} {
-		s.image.Level = image
-		for level, want := range map[feature.Level]bool{feature.SafeDefaults - 1: false, feature.SafeDefaults: true} {
-			n.Status.Image.FeatureLevel = level
-			if got := string(s.nodeConfig(n)); strings.Contains(got, "peer_networks") != want {
-				t.Errorf("with an image of level %d, a node of level %d gets:\n%s", image, level, got)
-			}
-		}
-		expect(t, must.Get(s.open().ForComparison()).Machines[0].Config.Firewall.PeerNetworks, none)
-	}
-}
-
 func TestMachineInAnotherNetworkIsAdmittedUntilItHasLeft(t *testing.T) {
 	s := newSite(t)
 	s.add("prod-4", "address = \"198.51.100.4/24\"\nnode {\nnetwork {}\n}")
@@ -139,6 +122,7 @@ func TestMachineInAnotherNetworkIsAdmittedUntilItHasLeft(t *testing.T) {
 	const first = `cluster_peers = \[("192.0.2.\d+",? ?){3}`
 	expect(t, string(s.nodeConfig(n)), first+`"198.51.100.4"\]`)
 	expect(t, string(s.nodeConfig(n)), `peer_networks += \["192.0.2.0/24", "198.51.100.0/24"\]`)
+	expect(t, must.Get(s.open().ForComparison()).Machines[0].Config.Firewall.PeerNetworks, none)
 	for range 2 {
 		must.NoError(t, s.open().Facts().UpdateNodeNames(s.run()))
 		expect(t, s.read("keys/node-names.txt"), "\n192.0.2.0/24\n198.51.100.0/24\n$")

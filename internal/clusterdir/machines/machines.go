@@ -57,7 +57,7 @@ func Open(dir clusterdir.Directory, file string, image validate.Image) (*Invento
 	}
 	s := &Inventory{Content: content, dir: dir, path: path, image: image}
 	s.statedFacts = sync.OnceValue(s.readFacts)
-	s.Written, err = s.render(variant{keys: settings, level: image.Level})
+	s.Written, err = s.render(variant{keys: settings})
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +114,6 @@ func (s *Inventory) Cluster() clusterdir.Cluster {
 		Seal:         s.seal(),
 		NeedsHolders: first.Seal.Type == "shamir",
 		Adopted:      isAdopted(s.Content),
-
-		HasScraperCredentials: len(first.Telemetry.BasicAuth) > 0 || first.Telemetry.ClientCAFrom != "",
 	}
 }
 

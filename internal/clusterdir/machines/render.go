@@ -7,13 +7,11 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // ForNewMachines returns the inventory from which this run starts machines, with the keys as they are now. Once the cluster
@@ -26,27 +24,17 @@ func (s *Inventory) ForNewMachines(r *clusterdir.Run) (*inventory.Inventory, err
 	return s.render(v)
 }
 
-// ForComparison is [Inventory.ForNewMachines] without options, and without what depends on the image that this computer has.
+// ForComparison is [Inventory.ForNewMachines] without options, in the form of the applied settings.
 func (s *Inventory) ForComparison() (*inventory.Inventory, error) {
 	v, err := s.variantFor(&clusterdir.Run{Dir: s.dir})
 	if err != nil {
 		return nil, err
 	}
-	v.level = feature.Oldest
+	v.isCompared = true
 	return s.render(v)
 }
 
-// imageLevel reads the image again, because a run may bake another one, or fetch an older one for a restore.
-func (s *Inventory) imageLevel() feature.Level {
-	level, err := rollout.ReadLevel(s.dir.Path(clusterdir.ImageDir))
-	if err != nil {
-		return s.image.Level
-	}
-	return level
-}
-
 func (s *Inventory) variantFor(r *clusterdir.Run) (v variant, err error) {
-	v.level = s.imageLevel()
 	record, err := r.Dir.Record()
 	if err != nil {
 		return v, err
@@ -73,9 +61,6 @@ func (s *Inventory) NodeConfig(_ context.Context, r *clusterdir.Run, n clusterdi
 	if err != nil {
 		return nil, err
 	}
-	if n.Answers() {
-		v.level = n.Status.Image.FeatureLevel
-	}
 	staying, err := s.render(v)
 	if err != nil {
 		return nil, err
@@ -91,7 +76,7 @@ func (s *Inventory) NodeConfig(_ context.Context, r *clusterdir.Run, n clusterdi
 		return wanted, nil
 	}
 	for _, f := range s.possibleFounders() {
-		first, err := s.render(variant{keys: v.keys, founder: f, level: v.level})
+		first, err := s.render(variant{keys: v.keys, founder: f})
 		if err == nil && runs(n, first.Machines[i].NodeHCL) {
 			return first.Machines[i].NodeHCL, nil
 		}
@@ -148,7 +133,7 @@ func (s *Inventory) Earlier(content []byte) (*inventory.Inventory, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.parse(content, variant{keys: settings, level: s.image.Level})
+	return s.parse(content, variant{keys: settings})
 }
 
 func (s *Inventory) parse(content []byte, v variant) (*inventory.Inventory, error) {
@@ -158,9 +143,7 @@ func (s *Inventory) parse(content []byte, v variant) (*inventory.Inventory, erro
 	}
 	inv.Complete = derivation{v, membersOf(inv, s.image.Parameters), isAdopted(content), inv.AdmitOperators, s.credentialVersions(inv)}.complete
 	inv.Adjust = adjustment(v.purpose, s.dir.IsCopy())
-	image := s.image
-	image.Level = max(image.Level, v.level)
-	if _, err := inv.Check(image); err != nil {
+	if _, err := inv.Check(s.image); err != nil {
 		return nil, cmp.Or(s.missingSource(inv, v), err)
 	}
 	return inv, nil

@@ -136,7 +136,7 @@ func (n *machine) outdateShares() {
 func (n *machine) survey(messages.SurveyParameters) (messages.Survey, error) {
 	name := n.config.Cluster.Name
 	return messages.Survey{Node: n.here(), Cluster: name, Condition: n.condition(), Seal: n.sealType(), APIAddr: n.config.APIAddr,
-		ConfigDigest: node.Digest(n.files[seed.Config]), AwaitsVerdicts: true, Credentials: &credential.State{Cluster: name}}, nil
+		ConfigDigest: node.Digest(n.files[seed.Config]), Credentials: &credential.State{Cluster: name}}, nil
 }
 
 func (n *machine) outcome(summary string) (messages.Outcome, error) {

@@ -20,7 +20,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
@@ -56,9 +55,8 @@ func openBake(dir string) (bake, error) {
 	if strings.HasSuffix(b.Profile, "/"+control.Container) {
 		return bake{}, hints.With(fmt.Errorf("the image at %s is for containers", dir), "bake it for the platform metal or vm")
 	}
-	if !b.FeatureLevel.Has(feature.SafeDefaults) {
-		return bake{}, hints.With(fmt.Errorf("the hostcheck in the image at %s cannot run in a distribution's installer", dir),
-			"bake the image again with this release")
+	if err := b.FeatureLevel.Check("the image at " + dir); err != nil {
+		return bake{}, err
 	}
 	// A pipeline may pass on only one of the formats. The smallest is verified first.
 	files := slices.SortedFunc(slices.Values(b.Files), func(x, y image.File) int { return int(x.Size - y.Size) })

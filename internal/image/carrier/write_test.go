@@ -57,7 +57,7 @@ func TestMistakesAreNamedAndNothingIsWritten(t *testing.T) {
 		{want: "is not the manifest of an image", manifest: func(m *image.Result) { m.RootHash = "" }},
 		{want: "is not the manifest of an image", manifest: func(m *image.Result) { m.Partitions = nil }},
 		{want: "is for containers", manifest: func(m *image.Result) { m.Profile = "vault/container" }},
-		{want: "bake the image again", manifest: func(m *image.Result) { m.FeatureLevel = feature.Oldest }},
+		{want: "does not manage", manifest: func(m *image.Result) { m.FeatureLevel = feature.Oldest - 1 }},
 		{want: "has no disk", manifest: func(m *image.Result) { m.Files = m.Files[:1] }},
 		{want: "as in the manifest", manifest: func(m *image.Result) { m.Files[1].SHA256 = rootHash }},
 		{want: "is not a seed", config: func(c *Config) { c.Seed = filepath.Join(c.Image, image.ManifestName) }},

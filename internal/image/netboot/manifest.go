@@ -37,7 +37,7 @@ const (
 	PackedDisk    Role = "disk-zstd" // its compressed copy, named like it with the suffix .zst
 	Signature     Role = "signature" // detached CMS signature, named like the file with the suffix .sig
 	Script        Role = "script"
-	HTTPBoot      Role = "http-boot" // the unified kernel image under a name that a DHCP server can keep; not in bundles before 0.6.0
+	HTTPBoot      Role = "http-boot" // the unified kernel image under a name that a DHCP server can keep
 )
 
 // stems are the parts of a file name before and after the digest.

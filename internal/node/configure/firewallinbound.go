@@ -76,15 +76,8 @@ func (f firewallSetup) inboundSets(config *node.Config) []firewall.Set {
 	return slices.Concat(firewall.Sets(config.Firewall), f.listenerSets(config))
 }
 
-// apiPeerSets contain those of cluster_peers that may reach the server's API. The ruleset of 0.5.0 lacks
-// them, and admits all peers.
-func apiPeerSets(peers []netip.Prefix) []firewall.Set {
-	sets := firewall.Pair("api_peers", peers)
-	for i := range sets {
-		sets[i].Optional = true
-	}
-	return sets
-}
+// apiPeerSets contain those of cluster_peers that may reach the server's API.
+func apiPeerSets(peers []netip.Prefix) []firewall.Set { return firewall.Pair("api_peers", peers) }
 
 // withoutEgress leaves out the sets to which configure adds a server during a download.
 func withoutEgress(sets []firewall.Set) []firewall.Set {

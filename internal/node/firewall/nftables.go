@@ -40,7 +40,7 @@ func (Nftables) Replace(sets []Set) error {
 	var absent []error
 	for _, s := range sets {
 		if _, err := conn.GetSetByName(table, s.Name); errors.Is(err, fs.ErrNotExist) {
-			if len(s.Ranges)+len(s.Ports)+len(s.ByPort) > 0 && !s.Optional {
+			if len(s.Ranges)+len(s.Ports)+len(s.ByPort) > 0 {
 				absent = append(absent, absentSet(s))
 			}
 			continue
@@ -62,7 +62,7 @@ func (Nftables) Replace(sets []Set) error {
 func absentSet(s Set) error {
 	key := strings.TrimRight(s.Name, "46")
 	return hints.With(fmt.Errorf("firewall.%s: table inet %s has no set %s", key, table.Name, s.Name),
-		"if release 0.5.0 hardened this host, harden it again or remove "+key+" from node.hcl; otherwise check nftables.service")
+		"if an earlier release has hardened this host, harden it again or remove "+key+" from node.hcl; otherwise check nftables.service")
 }
 
 func kernelSet(s Set) *nftables.Set {

@@ -72,7 +72,7 @@ func TestNftables(t *testing.T) {
 
 	testAllow(t, nft, replace)
 
-	// 0.5.0's ruleset lacks a set. That matters only if node.hcl uses it, and monitoring is admitted even then.
+	// The ruleset of an earlier release may lack a set. That matters only if node.hcl uses it, and monitoring is admitted even then.
 	if out, err := exec.Command(nft, "delete", "set", "inet", "strongroom", "egress6").CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v\n%s", err, out)
 	}

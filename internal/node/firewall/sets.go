@@ -23,8 +23,6 @@ type Set struct {
 	Ranges []Range            // sorted, neither overlapping nor adjacent
 	Ports  []uint16           // instead of Ranges, in a set of ports
 	ByPort map[uint16][]Range // instead of Ranges, in a set of addresses with ports
-	// Optional means that a ruleset of 0.5.0 lacks the set, and works without it.
-	Optional bool `json:",omitempty"`
 }
 
 // Range is a range of addresses of one family, including both ends.

@@ -41,11 +41,9 @@ const (
 // Message is a request of an installer. Each one says who is calling, because the server may have been restarted.
 type Message struct {
 	Identity
-	RootHash string `json:"root_hash"` // of the installer's image
-	Step     Step   `json:"step"`
-	Text     string `json:"text,omitempty"`
-	// Examines is always true. Without it, imagebuild 0.5.0 would not send [Assignment.Examine].
-	Examines bool     `json:"examines,omitempty"`
+	RootHash string   `json:"root_hash"` // of the installer's image
+	Step     Step     `json:"step"`
+	Text     string   `json:"text,omitempty"`
 	Finding  *Finding `json:"finding,omitempty"` // nil until the installer has looked at the disk
 	Erasure  *Erasure `json:"erasure,omitempty"` // nil until it has erased the disk
 }

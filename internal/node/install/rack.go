@@ -203,7 +203,7 @@ func (r *Rack) insist(ctx context.Context, step Step) (reply Reply, err error) {
 }
 
 func (r *Rack) send(ctx context.Context, step Step, sentence string) (reply Reply, err error) {
-	m := Message{Identity: identify(r.Root), RootHash: r.RootHash, Step: step, Text: sentence, Examines: true}
+	m := Message{Identity: identify(r.Root), RootHash: r.RootHash, Step: step, Text: sentence}
 	if step != StepFailed { // Its text may be long, and a message has a limit.
 		m.Finding = r.finding
 		m.Erasure = r.erasure

@@ -136,7 +136,7 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			i.Measured["authenticode"] = i.RootHash
 			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "header"+string(must.Get(hex.DecodeString(i.RootHash))))
 		}},
-		"a release that states no level": {want: "before 0.5.0", change: func(_ *machine, i *baked) { delete(i.Manifest, "feature_level") }},
+		"a release that states no level": {want: "before 0.6.0", change: func(_ *machine, i *baked) { delete(i.Manifest, "feature_level") }},
 		"the oldest release":             {change: func(_ *machine, i *baked) { i.Manifest["feature_level"] = feature.Oldest }},
 		"the same policy key":            {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},
 		"another policy key":             {change: func(m *machine, i *baked) { encrypted(m, i, "cc") }, want: "TPM would not unlock"},

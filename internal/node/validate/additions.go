@@ -14,19 +14,8 @@ import (
 // An image contains the hostcheck of the release that baked it, so its nodes refuse what node.hcl has gained since.
 // These tables state the lowest level that accepts each addition. The kind of a block follows its name.
 var (
-	addedNames = map[string]feature.Level{
-		"bootstrap.host":          feature.SafeDefaults,
-		"firewall.peer_networks":  feature.SafeDefaults,
-		"group":                   feature.SafeDefaults,
-		"retire.aws.launch_hook":  feature.SafeDefaults,
-		"retire.gcp.endpoint":     feature.SafeDefaults,
-		"snapshot.keep_audit_for": feature.SafeDefaults,
-	}
-	addedDefaults = map[string]feature.Level{
-		"bootstrap.threshold": feature.SafeForTeams,
-		"retire.aws.group":    feature.SafeDefaults,
-		"retire.aws.hook":     feature.SafeDefaults,
-	}
+	addedNames    = map[string]feature.Level{}
+	addedDefaults = map[string]feature.Level{"bootstrap.threshold": feature.SafeForTeams}
 )
 
 // checkAdditions finds what the nodes of the image do not know in a file that node.Parse has accepted.
@@ -35,7 +24,7 @@ func (i Image) checkAdditions(content []byte, schema hclfile.Schema) []Finding {
 	if err != nil {
 		return findings(err)
 	}
-	s := additionSearch{level: i.Level, defaults: maps.Clone(addedDefaults)}
+	s := additionSearch{level: i.Level, names: addedNames, defaults: maps.Clone(addedDefaults)}
 	if slices.ContainsFunc(body.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "group" }) {
 		delete(s.defaults, "bootstrap.threshold") // A group has always had this default.
 	}
@@ -47,6 +36,7 @@ func (i Image) checkAdditions(content []byte, schema hclfile.Schema) []Finding {
 // additionSearch finds what the nodes of a level do not know.
 type additionSearch struct {
 	level    feature.Level
+	names    map[string]feature.Level
 	defaults map[string]feature.Level // those of addedDefaults that apply to the file
 }
 
@@ -55,7 +45,7 @@ func (s additionSearch) unknownIn(prefix string, body *hclsyntax.Body, schema hc
 	for _, key := range schema.Keys {
 		name := prefix + key.Name
 		switch written := body.Attributes[key.Name]; {
-		case written != nil && !s.level.Has(addedNames[name]):
+		case written != nil && !s.level.Has(s.names[name]):
 			found = append(found, unknown(written.NameRange, "the key "+name, "remove it"))
 		case written == nil && !s.level.Has(s.defaults[name]):
 			found = append(found, unknown(body.SrcRange, "the default of "+name, "set the key"))
@@ -72,7 +62,7 @@ func (s additionSearch) unknownIn(prefix string, body *hclsyntax.Body, schema hc
 }
 
 func (s additionSearch) unknownInBlock(name string, block *hclsyntax.Block, schema hclfile.Schema) []Finding {
-	level := addedNames[name]
+	level := s.names[name]
 	for _, kind := range schema.Kinds.List {
 		if slices.Contains(block.Labels, kind.Name) {
 			name += "." + kind.Name
@@ -80,7 +70,7 @@ func (s additionSearch) unknownInBlock(name string, block *hclsyntax.Block, sche
 			schema.Blocks = slices.Concat(schema.Blocks, kind.Blocks)
 		}
 	}
-	if !s.level.Has(max(level, addedNames[name])) {
+	if !s.level.Has(max(level, s.names[name])) {
 		return []Finding{unknown(block.TypeRange, "the "+block.Type+" block", "remove it")}
 	}
 	return s.unknownIn(name+".", block.Body, schema)

@@ -127,7 +127,6 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		r.Notices = append(r.Notices, f)
 	}
 	r.Notices = append(r.Notices, slices.Concat(Notices(config, baked), zoneNotice(config), n.sealNotices(), staticKeyNotice(config))...)
-	r.Notices = append(r.Notices, image.configServerNotice(config)...)
 	if !slices.Contains(image.Past, Bootstrap) {
 		r.Notices = append(r.Notices, n.volumeNotices()...)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -40,6 +41,34 @@ func TestEveryNameIsKnownToTheOldestNodesOrListedAsAdded(t *testing.T) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if !slices.Contains(known, name) {
 			t.Errorf("%s is new: make additions.go refuse it for the images of earlier releases", name)
+		}
+	}
+}
+
+func TestNodesRefuseWhatCameAfterTheirRelease(t *testing.T) {
+	later := feature.Current + 1
+	search := additionSearch{
+		level:    feature.Current,
+		names:    map[string]feature.Level{"snapshot.keep_for": later, "seal.transit": later, "api_addr": feature.Current},
+		defaults: map[string]feature.Level{"retire.aws.group": later},
+	}
+	schema := node.Schema(node.Image{Server: "vault"})
+	for content, want := range map[string]string{
+		`api_addr = "https://a:8200"`:     "",
+		`snapshot { keep_for = "9d" }`:    "the key snapshot.keep_for",
+		`seal "transit" {}`:               "the seal block",
+		`seal "awskms" {}`:                "",
+		`retire "aws" { hook = "hook" }`:  "the default of retire.aws.group",
+		`retire "aws" { group = "prod" }`: "",
+	} {
+		body, _, err := hclfile.Syntax("", []byte(content), schema)
+		must.NoError(t, err)
+		var got string
+		for _, f := range search.unknownIn("", body, schema) {
+			got += strings.TrimPrefix(f.Message, "the image was baked by a release that does not know ")
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", content, got, want)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/threshold"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
@@ -47,21 +46,6 @@ func zoneNotice(config *node.Config) []Finding {
 	return []Finding{{
 		Message: "in a cloud, the node uses its zone as " + key + ", and the cluster then keeps only one voter in each zone",
 		Hint:    `unless the members are in three zones or more, set ` + key + ` = "" in storage "raft" of the server block`,
-	}}
-}
-
-// configServerNotice is no mistake, because a provisioner may have copied the CA.
-func (i Image) configServerNotice(config *node.Config) []Finding {
-	isURL := func(r node.Reference) bool {
-		kind, _ := r.Split()
-		return kind == "https"
-	}
-	if i.Level.Has(feature.SafeDefaults) || i.Parameters["node_config_ca"] == "" || !slices.ContainsFunc(config.References(), isURL) {
-		return nil
-	}
-	return []Finding{{
-		Message: "this image is from a release before 0.6.0, so it trusts node_config_ca for node.hcl, but not for references",
-		Hint:    "bake the image again, unless the servers of the references have a certificate from a CA in its /etc/ssl/certs",
 	}}
 }
 

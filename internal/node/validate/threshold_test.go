@@ -44,7 +44,7 @@ func TestThresholdRequiresEveryHolderOnlyIfItIsStated(t *testing.T) {
 
 func TestEarlierImageKnowsTheDefaultThresholdOnlyInAGroup(t *testing.T) {
 	image := defaultImage(t)
-	image.Level = feature.SafeDefaults
+	image.Level = feature.Oldest
 	const group = "group \"aws\" {\nregion = \"eu-west-1\"\nsubnets = [\"10.1.2.0/24\"]\n}"
 	if got := mistakes(t, founderWith(3, ""), image); !strings.Contains(got, "the default of bootstrap.threshold") {
 		t.Errorf("without a group: got %q", got)

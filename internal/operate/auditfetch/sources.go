@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/node/lineage"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
@@ -118,8 +117,6 @@ func storesOf(statuses Statuses) []Remote {
 // WhyNone completes "it hands out no audit log, because" for a node without an outbox.
 func WhyNone(status operator.NodeStatus) string {
 	switch {
-	case !status.Image.FeatureLevel.Has(feature.SafeDefaults):
-		return "its image is from a release before 0.6.0"
 	case status.IsLocked():
 		return "its disk is locked"
 	case status.ConfigDigest == "":

@@ -71,12 +71,9 @@ func onNode(ctx context.Context, n *nodeclient.Node) (Offers, error) {
 	return listThrough(ctx, n, operator.Archives)
 }
 
-// LatestThrough has a node list the newest archives in its object stores. Nodes of 0.5.0 do that only for admins.
+// LatestThrough has a node list the newest archives in its object stores.
 func LatestThrough(ctx context.Context, n *nodeclient.Node) (Offers, error) {
 	offers, err := listThrough(ctx, n, operator.LatestStored)
-	if err != nil && operator.ErrorOf(err).Code == operator.Unknown {
-		offers, err = onNode(ctx, n)
-	}
 	return offers.Select(func(o ArchiveRef) bool { return o.InStore }).sorted(), err
 }
 
@@ -156,7 +153,7 @@ func (all *Offers) addInvalid(listing snapshot.Listing) {
 func (all *Offers) addListing(sink snapshot.Sink, listing snapshot.Listing) error {
 	for _, a := range listing.Archives {
 		note := func(ctx context.Context, outcome error) {
-			listing.Contents.NoteIfNew(ctx, sink, a.Name, readingOf(a), outcome)
+			listing.Contents.NoteIfNew(ctx, sink, a.Name, a.Reading, outcome)
 		}
 		all.add(a, listing.Sink, note, func(ctx context.Context, w io.Writer) error {
 			archive, err := sink.Open(ctx, a.Name)
@@ -183,19 +180,11 @@ func (all *Offers) add(a snapshot.Listed, place string, note func(context.Contex
 		return
 	}
 	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, InStore: snapshot.IsStore(place), Bytes: a.Bytes,
-		Reading: readingOf(a), Vanished: a.Vanished, download: download, note: note}
+		Reading: a.Reading, Vanished: a.Vanished, download: download, note: note}
 	if a.Rehearsal != nil && a.Rehearsal.Archive == a.Name {
 		offer.Rehearsal = a.Rehearsal
 	}
 	*all = append(*all, offer)
-}
-
-// readingOf goes by the manifest if a node of 0.5.0 has listed the archive. That node cannot say whether it has changed since.
-func readingOf(a snapshot.Listed) snapshot.Reading {
-	if a.Reading == nil {
-		return snapshot.Reading{At: a.Manifest.Verified, Racy: true}
-	}
-	return *a.Reading
 }
 
 func (all Offers) sorted() Offers {

@@ -31,7 +31,7 @@ seal "transit" { token = "credential:strongroom.seal.token" }
 	site := operatortest.NewSite(t)
 	collector := diagnose.Collector{Root: root, Capture: func(context.Context, io.Writer) error { return nil }}
 	client := site.Client(site.Start("a", collector.Handlers()), operator.Reader)
-	status := &operator.NodeStatus{ConfigDigest: "any", Image: operator.Image{FeatureLevel: feature.SafeDefaults}}
+	status := &operator.NodeStatus{ConfigDigest: "any", Image: operator.Image{FeatureLevel: feature.Oldest}}
 
 	write(nodeHCL)
 	got := must.Get(InForce(t.Context(), client, status))

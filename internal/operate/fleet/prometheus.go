@@ -80,9 +80,9 @@ func (q *queries) metric(name string, matchers ...string) string {
 	return fmt.Sprintf("%s{%s}", name, strings.Join(append([]string{fmt.Sprintf("job=%q", q.job)}, matchers...), ","))
 }
 
-// status selects the outcomes of controls. Nodes of 0.5.0 may repeat some under a second id, with the label alias_of.
+// status selects the outcomes of controls.
 func (q *queries) status(matchers ...string) string {
-	return q.metric("hostcheck_check_status", append(matchers, `alias_of=""`)...)
+	return q.metric("hostcheck_check_status", matchers...)
 }
 
 func (q *queries) now(expression string) (vector model.Vector) {

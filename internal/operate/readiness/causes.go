@@ -1,7 +1,6 @@
 package readiness
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -73,8 +72,7 @@ func Causes(n *operator.NodeStatus) []Cause {
 }
 
 func configurationCause(n *operator.NodeStatus) Cause {
-	message := cmp.Or(n.ConfigureMessage, strings.Join(strings.Fields(n.ConfigureError), " "))
-	return Cause{Kind: BadConfiguration, Problem: "the node cannot apply its node.hcl: " + message, Remedy: n.ConfigureHint, Unit: operator.ConfigureUnit}
+	return Cause{Kind: BadConfiguration, Problem: "the node cannot apply its node.hcl: " + n.ConfigureMessage, Remedy: n.ConfigureHint, Unit: operator.ConfigureUnit}
 }
 
 func gateCause(n *operator.NodeStatus) Cause {

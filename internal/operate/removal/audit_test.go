@@ -169,14 +169,14 @@ func TestSuccessorAtAMembersAddressIsNotStopped(t *testing.T) {
 	}
 }
 
-func TestPlanSaysOnceWhatEarlierReleasesLose(t *testing.T) {
-	earlier := &operator.NodeStatus{Image: operator.Image{FeatureLevel: 5}}
+func TestPlanSaysOnceWhatNodesWithoutASnapshotBlockLose(t *testing.T) {
+	without := &operator.NodeStatus{ConfigDigest: "any"}
 	warnings := removal.AuditWarnings([]removal.Machine{
-		{Name: "a", Status: earlier}, {Name: "b", Status: earlier}, {Name: "c"},
+		{Name: "a", Status: without}, {Name: "b", Status: without}, {Name: "c"},
 		{Name: "d", Status: &operator.NodeStatus{Audit: &operator.AuditStatus{Sealing: true}}},
 	})
 	if len(warnings) != 2 || !strings.HasPrefix(warnings[0], "c cannot be asked") || !strings.Contains(warnings[1], "on a, b is lost") ||
-		!strings.Contains(warnings[1], "before 0.6.0") {
+		!strings.Contains(warnings[1], "no snapshot block") {
 		t.Errorf("got %q", warnings)
 	}
 }

@@ -99,12 +99,6 @@ func readManifest(name string) (manifest, error) {
 	return m, nil
 }
 
-// ReadLevel returns what the nodes of the image in a directory can do. It reads only the manifest.
-func ReadLevel(dir string) (feature.Level, error) {
-	m, err := readManifest(filepath.Join(dir, image.ManifestName))
-	return m.FeatureLevel, err
-}
-
 // Image describes the image for the checks of node.hcl.
 func (b Baked) Image() (validate.Image, error) {
 	product, err := server.Find(b.Server)

@@ -82,7 +82,7 @@ func TestIncompleteOutputIsNamed(t *testing.T) {
 		"rm manifest.json":                            "name the output directory of a bake",
 		"truncate -s 5M manifest.json":                "at most 4 MiB",
 		"echo {} > manifest.json":                     "is not an image manifest",
-		"sed -i s/feature_level/other/ manifest.json": "before 0.5.0",
+		"sed -i s/feature_level/other/ manifest.json": "before 0.6.0",
 		"sed -i s/slots/other/ manifest.json":         "was baked with one slot",
 		"rm statement.dsse.json":                      "signed statement",
 		"rm disk.raw":                                 "contains no disk",

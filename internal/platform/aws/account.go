@@ -24,7 +24,7 @@ type client struct {
 	owner                 *string // the id of the account
 	region, group, bucket string
 	accounts, subnets     []string
-	// statesReplacement means that the root sets replace_unhealthy, which those of 0.5.0 do not.
+	// statesReplacement means that the root sets replace_unhealthy. One that an earlier init has written does not.
 	statesReplacement bool
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 const manifest = `{"schema":"strongroom.image/v1","architecture":"arm64","name":"strongroom-vault","version":"1.4.0","profile":"vault/cloud",
-	"parameters":{"memory_lock":"off","cluster_port":"8201"},"root_hash":"abcd","feature_level":5,
+	"parameters":{"memory_lock":"off","cluster_port":"8201"},"root_hash":"abcd","feature_level":6,
 	"partitions":[{"start":1048576,"size":268435456},{"start":269484032,"size":1048576}],"files":[{"name":"disk.raw","format":"raw","size":4,"virtual_size":1073741824,"sha256":"%s"}]}`
 
 func TestOpenImage(t *testing.T) {
@@ -51,7 +51,7 @@ func TestOpenImage(t *testing.T) {
 	if _, err := publish.ParseManifest([]byte(outside), dir, "raw"); err == nil || !strings.Contains(err.Error(), "not within the disk") {
 		t.Errorf("a partition behind the end: %v", err)
 	}
-	tooOld := strings.Replace(manifest, `"feature_level":5,`, "", 1)
+	tooOld := strings.Replace(manifest, `"feature_level":6,`, "", 1)
 	if _, err := publish.ParseManifest([]byte(tooOld), dir, "raw"); !errors.Is(err, feature.ErrTooOld) {
 		t.Errorf("an image without a level: %v", err)
 	}

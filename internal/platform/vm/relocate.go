@@ -116,7 +116,7 @@ func (s *Provider) Reseed(r *clusterdir.Run, machines []clusterdir.Placement) (c
 	}}, nil
 }
 
-// newSeed returns a machine at its new address, with a seed that every image accepts. The node gets its final node.hcl later.
+// newSeed returns a machine at its new address, with a seed. The node gets its final node.hcl later.
 func (s *Provider) newSeed(r *clusterdir.Run, p clusterdir.Placement) (Machine, []byte, error) {
 	inv, err := s.ForComparison()
 	if err != nil {

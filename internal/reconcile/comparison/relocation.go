@@ -8,7 +8,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -66,7 +65,7 @@ func RelocationOf(ctx context.Context, r *clusterdir.Run, v clusterdir.View) Rel
 		c.Refusal = errors.Join(c.Refusal, checkRelocation(r, v, m))
 	}
 	c.KeepsQuorum = othersAreQuorum(v, c.Unsettled())
-	c.Refusal = errors.Join(c.Refusal, c.checkLevels(r, v), c.checkOthersAnswer(v))
+	c.Refusal = errors.Join(c.Refusal, c.checkOthersAnswer(v))
 	return c
 }
 
@@ -90,21 +89,6 @@ func checkRelocation(r *clusterdir.Run, v clusterdir.View, m clusterdir.Relocati
 		return v.LeftOut(r.Dir, m.Name)
 	}
 	return nil
-}
-
-// checkLevels includes the nodes that keep their addresses, because a move may have to stop their servers. It refuses no
-// machine that a new seed has moved, because the level of that one has been unknown until then.
-func (c Relocation) checkLevels(r *clusterdir.Run, v clusterdir.View) error {
-	old := v.Select(func(n clusterdir.Node) bool {
-		return n.Answers() && !n.Status.Image.FeatureLevel.Has(feature.SafeDefaults)
-	})
-	lacksConfig := func(m clusterdir.Relocation) bool { return m.Node.Answers() && !c.IsConfigured(m) }
-	if len(old) == 0 || !slices.ContainsFunc(c.Unsettled(), lacksConfig) {
-		return nil
-	}
-	return hints.With(fmt.Errorf("the image of %s is too old for a change of addresses", clusterdir.List(old)),
-		"return to the old addresses, upgrade the nodes with "+r.Dir.Command("up", "--update")+", and then change them; "+
-			"if the old addresses are lost, restore a backup: see imagebuild help restore")
 }
 
 // checkOthersAnswer keeps a move from stopping a cluster whose servers could not all be restarted afterwards.

@@ -312,10 +312,8 @@ run "an_earlier_image_gets_into_service" {
   }
 }
 
-run "an_earlier_image_gets_no_refresh" {
+run "an_earlier_image_is_refused" {
   command = plan
-
-  variables { instance_refresh = true }
 
   override_data {
     target = data.aws_ami.node

@@ -56,8 +56,7 @@ func ReadAuditStatus(root string, hasSnapshotBlock bool) (*operator.AuditStatus,
 	if published != nil {
 		status = auditStatusOf(*published)
 	}
-	shouldSeal := hasSnapshotBlock && outbox.Client{Root: root}.IsInstalled()
-	status.Sealing = status.Sealing || shouldSeal
+	status.Sealing = status.Sealing || hasSnapshotBlock
 	if !status.Sealing && len(status.Heads) == 0 {
 		return nil, err
 	}

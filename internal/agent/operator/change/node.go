@@ -158,7 +158,7 @@ func (n *Node) lock() (*os.File, error) {
 func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyParameters) (messages.Survey, error) {
 	own := n.look(ctx)
 	s := messages.Survey{Node: call.Node, Condition: own.Condition, Seal: own.Seal, Notices: node.Notices(n.Root),
-		Held: n.has(node.HeldPath), HeldAt: n.heldAt(), Resetting: n.has(node.ResetPath), KeepsCopies: true}
+		Held: n.has(node.HeldPath), HeldAt: n.heldAt(), Resetting: n.has(node.ResetPath)}
 	j, unconfigured := n.Joiner()
 	if unconfigured == nil {
 		s.Cluster = j.Identity.ClusterName
@@ -168,7 +168,6 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 		s.ConfigDigest = j.Identity.ConfigDigest
 	}
 	s.SealHeld = n.isSealHeld()
-	s.AwaitsVerdicts = true
 	s.LostByStop = own.LostByStop
 	s.Credentials = new(credential.ReadState(n.Root))
 	var err error

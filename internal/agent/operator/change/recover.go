@@ -149,7 +149,7 @@ func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters, 
 			if err := o.mark(node.RecoveryModePath); err != nil {
 				return err
 			}
-			if err := o.Units.Run(ctx, o.recoveryUnit()); err != nil {
+			if err := o.Units.Run(ctx, o.Server.RecoveryUnit()); err != nil {
 				return errors.Join(err, o.remove(node.RecoveryModePath))
 			}
 			return nil

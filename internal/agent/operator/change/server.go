@@ -17,15 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-// recoveryUnit runs the server in recovery mode. It shares the drop-ins of the server's unit, and so its sandbox.
-func (n *Node) recoveryUnit() string {
-	usual, other := n.Server.RecoveryUnits()
-	if n.has("/usr/lib/systemd/system/" + other) {
-		return other
-	}
-	return usual
-}
-
 func (o *operation) done(did string)   { o.call.Progress("%s", did) }
 func (o *operation) waiting(why error) { o.call.Progress("waiting: %s", operator.ErrorOf(why).Message) }
 
@@ -42,7 +33,7 @@ func (n *Node) stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.Limits.Back)
 	defer cancel()
 	if n.has(node.RecoveryModePath) {
-		if err := n.Units.Stop(ctx, n.recoveryUnit()); err != nil {
+		if err := n.Units.Stop(ctx, n.Server.RecoveryUnit()); err != nil {
 			return err
 		}
 	}

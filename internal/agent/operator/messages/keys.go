@@ -29,8 +29,6 @@ type Seal struct {
 	DataProblem string        `json:"data_problem,omitempty"`
 	Candidates  []string      `json:"candidates,omitempty"`  // hosts
 	LoginMount  string        `json:"login_mount,omitempty"` // of the cert auth method
-	// HoldsLastProof is always true. Without it, imagebuild 0.5.0 would not send [ApproveParameters.LastProof].
-	HoldsLastProof bool `json:"holds_last_proof,omitempty"`
 }
 
 // ReceiptParameters are those of [operator.Receipt].

@@ -36,9 +36,6 @@ type Survey struct {
 	ConfigDigest string            `json:"config_sha256,omitempty"` // of the node.hcl in use
 	Joins        bool              `json:"joins,omitempty"`         // its node.hcl has a join block
 	Credentials  *credential.State `json:"credentials,omitempty"`
-	// These two are always true. Without them, imagebuild 0.5.0 would reload without a trial, and reset without a copy.
-	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
-	KeepsCopies    bool `json:"keeps_copies,omitempty"`
 	// SealHeld means that the server was sealed on purpose, and does not start without [StopParameters.LiftSeal].
 	SealHeld bool `json:"seal_held,omitempty"`
 	// LostByStop is as in [cluster.LocalState].
@@ -64,8 +61,7 @@ type StopParameters struct {
 	RiskQuorum bool `json:"risk_quorum,omitempty"`
 	// Witnesses are the ids of the nodes that the client has just seen serve. See [cluster.Pause].
 	Witnesses []string `json:"witnesses,omitempty"`
-	// Restored is the id of a cluster that the client has restored on the node, which accepts it after a restart. It
-	// requires the feature level SafeDefaults.
+	// Restored is the id of a cluster that the client has restored on the node, which accepts it after a restart.
 	Restored string `json:"restored_cluster,omitempty"`
 	// LiftSeal lets a restart start a server that was sealed on purpose. It is only for a node that reports [Survey.SealHeld].
 	LiftSeal bool `json:"lift_seal,omitempty"`

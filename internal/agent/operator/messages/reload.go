@@ -25,8 +25,7 @@ type ReloadParameters struct {
 	// MembersConnect says that the verdict includes new connections of the other members.
 	MembersConnect bool `json:"members_connect,omitempty"`
 	// Move says that Content gives the node another address. The server stays stopped, because the other members do not know
-	// that address yet. No [Challenge] could reach the client, so this is the token of its [Verdict]. It requires the feature
-	// level SafeDefaults.
+	// that address yet. No [Challenge] could reach the client, so this is the token of its [Verdict].
 	Move string `json:"move,omitempty"`
 	// Vouchers are the client's signatures of Content, and of the node.hcl in use.
 	Vouchers map[configsig.Purpose]*configsig.Voucher `json:"vouchers,omitempty"`

@@ -53,9 +53,6 @@ func withRestarts(u operator.UnitStatus, properties map[string]string, uptime ti
 	if u.Name == operator.BootstrapUnit { // It ends when it succeeds.
 		u.Restarting = waitsAfterFailure || restarts > 0
 		u.Stalled = !u.Restarting && age > stallTime
-		if u.State == "activating" && !u.Restarting {
-			u.State = "active" // 0.5.0's imagebuild takes "activating" for a failure.
-		}
 		return u
 	}
 	isUnstable := restarts >= manyRestarts && (age < stableTime || u.State == "activating")

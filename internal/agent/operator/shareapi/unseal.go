@@ -30,7 +30,6 @@ func (n *Node) seal(ctx context.Context, _ *worker.Call, p messages.SealParamete
 		return messages.Seal{}, refused(err)
 	}
 	s := n.describe(u)
-	s.HoldsLastProof = true
 	if j.Identity.Auth != nil {
 		s.LoginMount = j.Identity.Auth.Mount
 	}

@@ -153,7 +153,7 @@ func (c claim) check(earlier []claim) error {
 	switch {
 	case isNew && c.silent:
 		return hints.With(fmt.Errorf("%s states no serial number", c.node.Address),
-			`that requires issuer "cluster", and an image of release 0.6.0 or later; otherwise `+consoleHint)
+			`that requires issuer "cluster"; otherwise `+consoleHint)
 	case isNew && c.serial == "":
 		return hints.With(fmt.Errorf("the machine at %s has none of the given serial numbers", c.node.Address),
 			"compare them with the label or the BMC; if they are right, another machine has taken this address")

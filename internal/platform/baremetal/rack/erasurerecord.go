@@ -35,7 +35,7 @@ type erasureRecord struct {
 	Image    string           `json:"root_hash"` // of the image whose installer has erased the disk
 	Begun    time.Time        `json:"begun,omitzero"`
 	Finished time.Time        `json:"finished,omitzero"`
-	Result   *install.Erasure `json:"result,omitempty"` // Records of releases before 0.5.0 may lack it.
+	Result   *install.Erasure `json:"result,omitempty"` // Early records may lack it.
 
 	content []byte // that was read
 }
