@@ -27,7 +27,7 @@ type Step struct {
 }
 
 // Follow opens a page, with its path from the project's root. The test fails at its end unless it has run every block that is
-// marked with its name. It may also run other blocks. A subtest has the name of its top-level test.
+// marked with its name. It may also run other blocks. A subtest also has the names of the tests above it.
 func Follow(t testing.TB, page string) *Guide {
 	t.Helper()
 	text := Read(t, tooltest.Root(t), page)[0].Text
@@ -53,10 +53,10 @@ func (g *Guide) requireAllRun() {
 	if g.t.Failed() || g.t.Skipped() {
 		return
 	}
-	test, _, _ := strings.Cut(g.t.Name(), "/")
 	for _, s := range g.Steps {
-		if s.Test == test && !s.ran.Load() {
-			g.t.Errorf("%s is marked with %s, which has not run it:\n%s", s.Place, test, s.Text)
+		isOurs := strings.HasPrefix(g.t.Name()+"/", s.Test+"/")
+		if isOurs && !s.ran.Load() {
+			g.t.Errorf("%s is marked with %s, which has not run it:\n%s", s.Place, s.Test, s.Text)
 		}
 	}
 }

@@ -66,6 +66,7 @@ func (d declarations) add(source *ast.File) {
 
 // follows reports whether a test, with what it uses of its package, calls Follow and spells out the page or its folder.
 func (tests Tests) follows(test, page string) bool {
+	test, _, _ = strings.Cut(test, "/")
 	for _, d := range tests {
 		words := d.wordsOf(test)
 		namesPage := words[strconv.Quote(page)] || words[strconv.Quote(path.Dir(page)+"/")]

@@ -39,3 +39,18 @@ func Program(t testing.TB, name string) string {
 	built.Store(name, path)
 	return path
 }
+
+// ProgramsOfCommit returns a directory with both programs, as `make build` gives them in a commit of the repository's history.
+func ProgramsOfCommit(t testing.TB, commit string) string {
+	t.Helper()
+	checkout := filepath.Join(Root(t), ".build", "commits", commit)
+	const script = `test -d "$1" || git clone --quiet --shared --no-checkout . "$1"
+		git -C "$1" checkout --quiet --force --detach "$2"
+		make -C "$1" build`
+	build := exec.Command("sh", "-ec", script, "sh", checkout, commit)
+	build.Dir = Root(t)
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build %s, which a shallow clone lacks: %v\n%s", commit, err, out)
+	}
+	return filepath.Join(checkout, "bin")
+}

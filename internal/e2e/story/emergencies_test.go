@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"fmt"
@@ -9,62 +9,17 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
-	"github.com/strongroom/strongroom/internal/testkit/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
-type emergencyCase struct {
-	name string // of the page
-	// play causes the emergency. It also follows the page as far as it has to do what the page describes only in words.
-	play func(*emergency)
-}
-
-// Each case begins and ends with a healthy cluster. The rekeys come last, because a server that joins after one may need
-// its shares twice.
-var emergencyCases = []emergencyCase{
-	{"power-cut", (*emergency).cutPower},
-	{"expired-certificates", (*emergency).expireCertificates},
-	{"node-down", (*emergency).damageNode},
-	{"lost-logins", (*emergency).loseLogins},
-	{"full-disk", (*emergency).fillDisks},
-	{"lost-quorum", (*emergency).loseQuorum},
-	{"restore", (*emergency).loseCluster},
-	{"changed-addresses", (*emergency).loseAddresses},
-	{"roll-back", (*emergency).damageData},
-	{"lost-share", (*emergency).loseShare},
-}
-
-// TestEmergencies follows each page of docs/emergencies in one lab of containers.
-func TestEmergencies(t *testing.T) {
-	pages := filepath.Join(tooltest.Root(t), "docs/emergencies")
-	for _, file := range must.Get(os.ReadDir(pages)) {
-		if !slices.ContainsFunc(emergencyCases, func(c emergencyCase) bool { return c.name+".md" == file.Name() }) {
-			t.Fatalf("docs/emergencies/%s has no subtest", file.Name())
-		}
-	}
-	prod := startProd(t, (*team).makeAgeKey)
-	prod.watch()
-	ok := t.Run("lab", func(t *testing.T) { (&emergency{team: prod.in(t)}).useLab() })
-	for _, c := range emergencyCases {
-		ok = ok && t.Run(c.name, func(t *testing.T) { // A failure leaves the cluster broken.
-			e := &emergency{team: prod.in(t), steps: readSteps(t, c.name)}
-			c.play(e)
-			e.followToEnd()
-			e.requireRecovery()
-		})
-	}
-}
-
 // stage requires that a drill breaks the cluster, and names its page.
-func (e *emergency) stage(name, topic string) { e.stageWith("", name, topic) }
-
-func (e *emergency) stageWith(variables, name, topic string) {
-	e.types(variables+"imagebuild lab drill prod --yes "+name, "imagebuild help "+topic)
+func (e *emergency) stage(name, topic string) {
+	e.types("imagebuild lab drill prod --yes "+name, "imagebuild help "+topic)
 	e.types("! imagebuild lab drill prod --yes --finish", "the drill is not over")
 	e.inDrill = true
 }
@@ -80,6 +35,9 @@ func (e *emergency) requireRecovery() {
 		e.types(upProd) // It records the proofs of those holders.
 	}
 	e.requireHealth()
+	if e.returnsToEarlierData {
+		e.writer.forgetUnsaved(e.t)
+	}
 	e.requireCurrentMarks()
 	e.awaitService()
 }
@@ -90,23 +48,11 @@ func (e *emergency) requireCurrentMarks() {
 		for mark in prod/lab.state/prod-*` + cluster.DefaultStateDir + `/member; do cat "$mark"; grep -q "$id" "$mark"; done`)
 }
 
-// useLab runs the commands and the drill of the lab that no page needs.
-func (e *emergency) useLab() {
-	e.types("imagebuild lab kill prod --yes prod-3; imagebuild lab start prod --yes prod-3", "imagebuild unseal prod")
-	e.requireTexts(e.prometheus.Await(e.t, "StrongroomNodeSealed", 4*time.Minute), []string{"prod-3"})
-	e.prometheus.RequireNoPage(e.t)
-	e.types("imagebuild lab replace prod prod-2 --dry-run || echo exit status $?", "prod-2", "exit status 2")
-	e.complete()
-
-	e.stage("a-node-does-not-start", "node-down")
-	e.repeats("imagebuild lab log prod prod-3 | grep -a FAILED")
-	e.types("imagebuild lab drill prod --yes --do new-certificates")
-	e.complete()
-	e.requireRecovery()
-}
-
 func (e *emergency) cutPower() {
-	e.types("imagebuild lab kill prod --yes")
+	e.types("imagebuild snapshot fetch prod")
+	e.types("imagebuild lab kill prod --yes; imagebuild lab status prod", "The lab is off.")
+	e.types("imagebuild audit prod --path secret/first --operation read 2>&1 || echo exit status $?",
+		"secret/data/first", "cannot be asked", "exit status 1")
 	e.pagesOutage("prod-1 is unreachable", "help power-cut")
 }
 
@@ -123,8 +69,10 @@ func (e *emergency) damageNode() {
 }
 
 func (e *emergency) loseLogins() {
-	e.types("umask 077; cat " + identityFile + " bob/" + identityFile + " >two-keys.txt") // The drill needs enough shares.
-	e.stageWith(`STRONGROOM_IDENTITY="$PWD/two-keys.txt" `, "all-logins-lost", "lost-logins")
+	e.hadRootToken = true
+	e.types("cp carol/" + identityFile + " " + identityFile) // The drill needs enough shares.
+	e.stage("all-logins-lost", "lost-logins")
+	e.types("rm " + identityFile)
 	e.prometheus.AwaitPending(e.t, "StrongroomRolesUnreadable", lookingTime)
 }
 
@@ -154,6 +102,7 @@ func (e *emergency) resizeDisks(size uint64) {
 }
 
 func (e *emergency) loseQuorum() {
+	e.returnsToEarlierData = true // The last member may lack the last writes.
 	e.stage("lost-quorum", "lost-quorum")
 	e.pagesOutage("prod-1 is leaderless", "help lost-quorum")
 	e.followUntil("--replace-machine")
@@ -167,6 +116,7 @@ func (e *emergency) loseQuorum() {
 }
 
 func (e *emergency) loseCluster() {
+	e.returnsToEarlierData = true
 	e.stage("restore-into-a-new-cluster", "restore")
 	e.pagesOutage()
 	e.followToEnd()
@@ -176,12 +126,13 @@ func (e *emergency) loseCluster() {
 
 // damageData deletes the secret after a backup, and gets it back. It then overwrites it, and rekeys. The roll-back undoes both.
 func (e *emergency) damageData() {
+	e.returnsToEarlierData = true
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
 	backups := must.Get(filepath.Glob(filepath.Join(e.home, "prod/backups/*.snap.age")))
 	backup := filepath.Base(slices.Max(backups))
 	id := strings.TrimSpace(e.types(`variables=$(imagebuild login prod 2>/dev/null); eval "$variables"; ` + printClusterID))
 	for _, s := range e.steps {
-		s.Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id, "alice.txt", identityFile, "bob.txt", "bob/"+identityFile).Replace(s.Text)
+		s.Text = strings.NewReplacer("BACKUP", backup, " ID", " "+id, "alice.txt", ".ssh/id_ed25519", "bob.txt", "bob/.ssh/id_ed25519").Replace(s.Text)
 	}
 	e.types(loginProd + "vault kv metadata delete secret/first; vault kv put secret/later password=newer")
 	e.followUntil("snapshot rehearse")
@@ -193,7 +144,9 @@ func (e *emergency) damageData() {
 	e.followUntil("snapshot restore")
 
 	e.generateRootToken()
-	e.prometheus.Await(e.t, rootTokenUsed, 8*time.Minute) // The agent reuses an answer for five minutes.
+	if testsuite.Slow {
+		e.awaitAlert(rootTokenUsed, 8*time.Minute) // The agent reuses an answer for five minutes.
+	}
 	e.followNext()
 	e.types("imagebuild status prod || true", "older key shares")
 

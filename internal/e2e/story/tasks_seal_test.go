@@ -1,12 +1,10 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"fmt"
-	"maps"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
@@ -17,8 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
-
-var addressOf = map[string]string{"prod-1": "10.0.2.65", "prod-2": "10.0.2.66", "prod-3": "10.0.2.67"}
 
 // sealCredentials are the flags that send the new seal's secrets.
 const sealCredentials = " --credential strongroom.seal.token=prod/keys/seal-token.age --credential strongroom.seal.ca=prod/keys/seal-ca.pem" +
@@ -34,7 +30,7 @@ func (k *task) changeSeal() {
 	k.types("for name in prod-1 prod-3; do cp prod/out/new-seal/$name.hcl $name.transitional.hcl; done")
 
 	active := k.activeNode()
-	for _, name := range slices.Sorted(maps.Keys(addressOf)) {
+	for _, name := range []string{"prod-1", "prod-2", "prod-3"} {
 		if name != active {
 			k.migrateStandby(name)
 		}
@@ -65,8 +61,9 @@ func (k *task) sealThroughPowerCut() {
 
 // resolveHostName gives the later scripts the line in /etc/hosts that the page on the lab asks for.
 func (k *task) resolveHostName() {
-	k.types("{ cat /etc/hosts; echo 127.0.0.1 " + network.HostName + "; } >hosts")
-	k.wrapper = nstest.CommandLine(nstest.Mount, "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
+	k.types("mkdir -p etc; { cat /etc/hosts; echo 127.0.0.1 " + network.HostName + "; } >etc/hosts")
+	k.wrapper = nstest.CommandLine(nstest.Mount, "sh", "-c", `mount --bind etc/hosts /etc/hosts && exec "$@"`, "sh")
+	k.lasting.wrapper = k.wrapper
 }
 
 func (k *task) migrateStandby(name string) {
@@ -87,7 +84,7 @@ func (k *task) startKeyService() string {
 	ca := certtest.NewCA(k.t, aYear())
 	config := servertest.Config{CA: ca.PEM}
 	config.Cert, config.Key = ca.Issue(aYear(), "127.0.0.1", network.HostName)
-	service := servertest.Start(k.t, servertest.Program(k.t), &config)
+	service := servertest.Start(k.lasting.t, servertest.Program(k.t), &config)
 	service.Activate(k.t)
 	service.TransitKey(k.t, "prod")
 	k.write("prod/keys/seal-ca.pem", string(ca.PEM))

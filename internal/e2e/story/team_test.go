@@ -1,9 +1,8 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,36 +32,54 @@ const (
 // shares. They all use one copy of the directory.
 type team struct {
 	*user
-	disks      string            // the file system of the lab's state
-	prometheus *promtest.Watcher // nil unless the test watches the cluster
+	*prod
+}
+
+// prod is what all chapters share.
+type prod struct {
+	lasting      *user  // for services that the cluster still needs after a chapter
+	disks        string // the file system of the lab's state
+	prometheus   *promtest.Watcher
+	writer       *writer
+	hadRootToken bool
 }
 
 // in returns the same people and cluster for a subtest.
 func (p *team) in(t *testing.T) *team {
-	u := *p.user
+	u := *p.lasting
 	u.t = t
-	return &team{user: &u, disks: p.disks, prometheus: p.prometheus}
+	return &team{user: &u, prod: p.prod}
 }
 
-// startProd takes the function that gives each person a key.
-func startProd(t *testing.T, makeKey func(*team, string)) *team {
-	p := &team{disks: emptyDisk(t), user: install(t, emptyDisk(t))}
-	flags := "--platform container --server-binary bin/vault --server " + servertest.Product().ID
-	for _, name := range []string{"alice", "bob", "carol"} {
-		makeKey(p, name)
-		flags += fmt.Sprintf(" --holder %[1]s=%[1]s.pub", name)
-	}
-	p.types("imagebuild init prod " + flags)
-	must.NoError(t, os.Symlink(p.disks, filepath.Join(p.home, "prod", stateDir)))
-	t.Cleanup(func() {
-		if t.Failed() {
+// newTeam installs the programs, and gives the people both kinds of keys.
+func newTeam(t *testing.T) *team {
+	disks := emptyDisk(t)
+	u := install(t, emptyDisk(t))
+	p := &team{user: u, prod: &prod{lasting: u, disks: disks}}
+	p.makeSSHKey("alice")
+	p.makeSSHKey("bob")
+	p.makeAgeKey("carol")
+	p.types("mkdir bin/program; mv bin/imagebuild bin/program; ln -s ../hostcheck bin/program")
+	must.NoError(t, os.WriteFile(filepath.Join(p.home, "bin/imagebuild"), []byte(committingStatus), 0o755))
+	return p
+}
+
+// start takes the defaults of init.
+func (p *team) start() {
+	p.types("imagebuild init prod --platform container --server-binary bin/vault --server " + servertest.Product().ID +
+		" --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub")
+	must.NoError(p.t, os.Symlink(p.disks, filepath.Join(p.home, "prod", stateDir)))
+	p.t.Cleanup(func() {
+		if p.t.Failed() {
 			p.types("tail -n 60 prod/lab.state/lab.log prod/lab.state/*/console.log || true")
 		}
 		p.types("imagebuild lab remove prod --yes")
 	})
 	p.publish()
-	p.startCluster()
-	return p
+	p.complete()
+	p.types(loginProd + "vault secrets enable -path=secret kv-v2")
+	p.repeats(loginProd + "vault kv put secret/first password=example")
+	p.writer = startWriter(p.user, "prod")
 }
 
 // committingStatus is imagebuild for a team that has committed each change, as the pages ask, before it looks at the status.
@@ -75,26 +92,21 @@ exec "${0%/*}/program/imagebuild" "$@"
 
 // publish gives the directory a remote, and a shared folder for its backups.
 func (p *team) publish() {
-	p.types(`mkdir -p shared/backups bin/program; ln -s "$PWD/shared/backups" prod/backups; mv bin/imagebuild bin/program; ln -s ../hostcheck bin/program
+	p.types(`mkdir -p shared/backups; ln -s "$PWD/shared/backups" prod/backups
 		git init -q --bare -b main shared/prod.git; git -C prod init -q -b main; git -C prod remote add origin "$PWD/shared/prod.git"`)
 	accounttest.Share(p.t, p.sharedFolder())
-	must.NoError(p.t, os.WriteFile(filepath.Join(p.home, "bin/imagebuild"), []byte(committingStatus), 0o755))
 }
 
 func (p *team) sharedFolder() string { return filepath.Join(p.home, "shared/backups") }
 
-func (p *team) startCluster() {
-	p.complete()
-	p.types(loginProd + "vault secrets enable -path=secret kv-v2")
-	p.repeats(loginProd + "vault kv put secret/first password=example")
-}
+// requireHealth requires that nothing is left to do.
+func (p *team) requireHealth() { p.types("imagebuild up prod --dry-run; imagebuild status prod") }
 
-// requireHealth requires that nothing is left to do, that the cluster has kept its secret, and that another user id than
-// the team's can use the shared folder.
-func (p *team) requireHealth() {
-	p.types("imagebuild up prod --dry-run; imagebuild status prod")
-	must.NoError(p.t, accounttest.Colleague.Use(p.sharedFolder()))
+// requireKeptData requires that the cluster has all its secrets, and that another user id can use the shared folder.
+func (p *team) requireKeptData() {
+	p.writer.requireAllKept(p.t)
 	p.types(loginProd+"vault kv get -field=password secret/first", "example")
+	must.NoError(p.t, accounttest.Colleague.Use(p.sharedFolder()))
 }
 
 // makeAgeKey gives a person a new workstation, and alice its public key.
@@ -126,6 +138,7 @@ func (p *team) complete() {
 }
 
 func (p *team) generateRootToken() {
+	p.hadRootToken = true
 	p.types("imagebuild generate-root start prod --for alice=prod/keys/admins/alice.pub --yes")
 	for _, name := range []string{"alice", "bob"} {
 		p.types(asHolder(name) + "imagebuild generate-root approve prod --yes")
@@ -168,12 +181,12 @@ func asHolder(name string) string { return `export HOME="$PWD` + homeOf(name) + 
 const lookingTime = 6 * time.Minute
 
 // begins starts one command, which ends with the subtest at the latest.
-func (p *team) begins(name, command string) *proctest.Process {
+func (u *user) begins(name, command string) *proctest.Process {
 	shell := exec.Command("sh", "-ec", asHolder(name)+"exec "+strings.TrimSpace(command))
-	shell.Dir = p.home
-	shell.Env = p.environment
-	shell.Stdin = commandtest.Agreeing(p.t)
-	return proctest.Start(p.t, shell)
+	shell.Dir = u.home
+	shell.Env = u.environment
+	shell.Stdin = commandtest.Agreeing(u.t)
+	return proctest.Start(u.t, shell)
 }
 
 // repeats runs a script until it succeeds.

@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake && slow
 
-package lab
+package story
 
 import (
 	"fmt"
@@ -23,12 +23,12 @@ match { name = "eth0" }
 func TestMachinesKeepTheirDataAtOtherAddresses(t *testing.T) {
 	const inventory = "try/" + containersFile
 	const listDisks = "ls -d try/lab.state/try-*"
-	p := &team{user: newUser(t, emptyDisk(t), "--platform container")}
-	p.start()
-	disks := p.types(listDisks)
+	u := newUser(t, emptyDisk(t), "--platform container")
+	u.start()
+	disks := u.types(listDisks)
 	move := func(oldAndNew ...string) {
 		for i := 0; i < len(oldAndNew); i += 2 {
-			p.edit(inventory, `"10\.0\.2\.`+oldAndNew[i]+"/", `"10.0.2.`+oldAndNew[i+1]+"/")
+			u.edit(inventory, `"10\.0\.2\.`+oldAndNew[i]+"/", `"10.0.2.`+oldAndNew[i+1]+"/")
 		}
 	}
 
@@ -40,41 +40,41 @@ func TestMachinesKeepTheirDataAtOtherAddresses(t *testing.T) {
 		members string // the last parts of their addresses
 	}{
 		{"one lease", func() { move("66", "76") }, "Let try-2 join at 10.0.2.76", "65 76 67"},
-		{"a network block", func() { p.edit(inventory, `auth "cert" \{\}`, "$0\n"+staticNetwork) }, "and restarted", "65 76 67"},
+		{"a network block", func() { u.edit(inventory, `auth "cert" \{\}`, "$0\n"+staticNetwork) }, "and restarted", "65 76 67"},
 		{"one address and its name", func() {
 			move("76", "66")
-			p.edit(inventory, `machine "try-2"`, `machine "second"`)
+			u.edit(inventory, `machine "try-2"`, `machine "second"`)
 		}, "Let second join at 10.0.2.66", "65 66 67"},
 		{"all, after an interruption", func() {
 			move("65", "85", "66", "86", "67", "87")
-			p.killUpAt("[3/7] STOP THE SERVER")
+			u.killUpAt("[3/7] STOP THE SERVER")
 		}, "RESTART ALL SERVERS", "85 86 87"},
 		{"all, while they are off", func() {
-			p.types("imagebuild lab kill try --yes")
+			u.types("imagebuild lab kill try --yes")
 			move("85", "95", "86", "96", "87", "97")
 		}, "a seed for the new address", "95 96 97"},
 	} {
 		secret := fmt.Sprint("secret/", len(written))
 		written = append(written, secret)
-		p.types(login + "vault kv put " + secret + " password=example")
+		u.types(login + "vault kv put " + secret + " password=example")
 		c.change()
-		p.types("! imagebuild status try", "imagebuild up try")
-		p.types(up, c.prints, "serves with 3 of 3 nodes")
-		p.types(upToDate)
-		p.types(login + "for secret in " + strings.Join(written, " ") + "; do vault kv get $secret; done")
-		p.types(login + "for host in " + c.members + "; do vault operator raft list-peers | grep 10.0.2.$host:; done")
-		if now := p.types(listDisks); now != disks {
+		u.types("! imagebuild status try", "imagebuild up try")
+		u.types(up, c.prints, "serves with 3 of 3 nodes")
+		u.types(upToDate)
+		u.types(login + "for secret in " + strings.Join(written, " ") + "; do vault kv get $secret; done")
+		u.types(login + "for host in " + c.members + "; do vault operator raft list-peers | grep 10.0.2.$host:; done")
+		if now := u.types(listDisks); now != disks {
 			t.Fatalf("%s: the disks were %s", c.name, disks)
 		}
 	}
 }
 
-func (p *team) killUpAt(text string) {
-	running := p.begins("alice", up)
+func (u *user) killUpAt(text string) {
+	running := u.begins("alice", up)
 	isThere := func() bool { return strings.Contains(running.Log.String(), text) }
 	eventually.Every(time.Second, lookingTime, func() bool { return isThere() || !running.Running() })
 	if !isThere() {
-		p.t.Fatalf("up has not printed %q:\n%s", text, running.Log)
+		u.t.Fatalf("up has not printed %q:\n%s", text, running.Log)
 	}
 	running.Stop(os.Kill)
 }

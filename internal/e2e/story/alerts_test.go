@@ -1,12 +1,13 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"path/filepath"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 const (
@@ -34,8 +35,27 @@ func (p *team) requireNoRootToken() {
 	}
 }
 
-// pagesOutage requires the alert within two minutes, with some texts.
+// awaitAlert requires that an alert fires, with some texts. That takes minutes, so only the slow tests wait for more than
+// its condition.
+func (p *team) awaitAlert(name string, limit time.Duration, texts ...string) {
+	p.t.Helper()
+	if !testsuite.Slow {
+		p.prometheus.AwaitPending(p.t, name, limit)
+		return
+	}
+	p.requireTexts(p.prometheus.Await(p.t, name, limit), texts)
+}
+
 func (p *team) pagesOutage(texts ...string) {
 	p.t.Helper()
-	p.requireTexts(p.prometheus.Await(p.t, noActiveNode, 2*time.Minute), texts)
+	p.awaitAlert(noActiveNode, 2*time.Minute, texts...)
+}
+
+// requireNoPage allows some critical alerts. The one for a root token comes minutes after its cause, and lasts.
+func (p *team) requireNoPage(expected ...string) {
+	p.t.Helper()
+	if p.hadRootToken {
+		expected = append(expected, rootTokenUsed)
+	}
+	p.prometheus.RequireNoPage(p.t, expected...)
 }

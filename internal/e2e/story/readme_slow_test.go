@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake && slow
 
-package lab
+package story
 
 import (
 	"strings"

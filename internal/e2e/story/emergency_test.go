@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"fmt"
@@ -22,9 +22,11 @@ type emergency struct {
 	steps   []*docstest.Step    // that are left
 	waiting []*proctest.Process // the holders' unseal --wait
 	inDrill bool
+	// returnsToEarlierData means that the page loses the latest writes.
+	returnsToEarlierData bool
 }
 
-func readSteps(t *testing.T, name string) []*docstest.Step {
+func readSteps(t testing.TB, name string) []*docstest.Step {
 	steps := docstest.Follow(t, "docs/emergencies/"+name+".md").Steps
 	if len(steps) == 0 || strings.TrimSpace(steps[len(steps)-1].Text) != "imagebuild status prod" {
 		t.Fatalf("%s does not end with imagebuild status prod", name)

@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"fmt"

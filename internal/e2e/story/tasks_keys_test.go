@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"strings"
@@ -101,6 +101,7 @@ func (k *task) changeThreshold() {
 
 // generateAndRevokeRootToken revokes the token as an admin who does not have it.
 func (k *task) generateAndRevokeRootToken() {
+	k.hadRootToken = true
 	k.alice.follows("generate-root start")
 	k.bob.follows("generate-root approve", "alice")
 	k.carol.follows("generate-root approve", "The root token is ready.")

@@ -1,10 +1,9 @@
-//go:build slow
+//go:build bake && slow
 
-package lab
+package story
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,24 +17,12 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
-// auditedLab is a lab with the defaults, and a client that numbers its requests.
+// auditedLab is a lab with the defaults, and an application that writes.
 type auditedLab struct {
 	*user
-	client     *numberingClient
+	writer     *writer
+	began      mark
 	prometheus *promtest.Watcher
-}
-
-func TestAuditLogOutlivesItsMachines(t *testing.T) {
-	l := startAudited(install(t, emptyDisk(t)), "")
-	l.rotate()
-	l.upgrade()
-	l.requireCalm()
-	l.losePower()
-	l.replaceActiveNode()
-	l.fetchAsAJob()
-	l.destroy()
-	l.client.requireAllInLog()
-	l.damageAPiece()
 }
 
 func TestAuditLogReachesTheBucket(t *testing.T) {
@@ -43,13 +30,13 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 	u := install(t, emptyDisk(t))
 	l := startAudited(u, offerBucket(u, c))
 	l.awaitUpload(c)
-	l.rotate()
+	l.rotateAuditLog(l.writer, l.activeNode())
 	l.upgrade()
 	l.requireCalm()
 
 	// The entries of the outage must also outlast a power cut.
 	c.store.Stop(syscall.SIGKILL)
-	l.client.requireAnswers()
+	l.writer.requireWrites(l.t)
 	l.types("imagebuild lab kill try --yes")
 	c.startStore("secret-of-the-store")
 	l.resume()
@@ -57,7 +44,7 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 	l.replaceActiveNode()
 	l.destroy()
 	l.types("rm -rf try/backups") // A fresh clone has only the bucket.
-	l.client.requireAllInLog()
+	l.writer.requireInLog(l.user, l.began)
 }
 
 // Only a virtual machine enforces the AppArmor profiles of the upload and of the operator's download.
@@ -66,13 +53,13 @@ func TestAuditLogLeavesAVirtualMachine(t *testing.T) {
 	u := install(t, t.TempDir())
 	u.writeDirectory("--platform lab --nodes 1 " + offerBucket(u, c))
 	u.start()
-	l := auditedLab{user: u, client: startNumbering(u)}
+	l := auditedLab{user: u, began: mark{time: time.Now()}, writer: startWriter(u, "try")}
 	l.awaitUpload(c)
 	l.types("imagebuild snapshot fetch try")
 	l.types(`if grep -aF 'apparmor="DENIED"' try/lab.state/*/console.log; then false; fi`)
 	l.destroy()
 	l.types("rm -rf try/backups")
-	l.client.requireAllInLog()
+	l.writer.requireInLog(l.user, l.began)
 }
 
 // offerBucket returns the flags of init for the company's object store.
@@ -85,27 +72,10 @@ func offerBucket(u *user, c *company) string {
 func startAudited(u *user, flags string) auditedLab {
 	u.writeDirectory("--platform container " + flags)
 	u.start()
-	l := auditedLab{u, startNumbering(u), promtest.Watch(u.t, filepath.Join(u.home, "try"))}
+	l := auditedLab{user: u, began: mark{time: time.Now()}, writer: startWriter(u, "try")}
+	l.prometheus = promtest.Watch(u.t, filepath.Join(u.home, "try"))
 	l.prometheus.AwaitService(u.t, 3)
 	return l
-}
-
-// rotate has the server write more than audit_rotate_size, and waits until it has begun a new file.
-func (l auditedLab) rotate() {
-	pattern := fmt.Sprintf("%s/try/lab.state/%s-*/var/log/*/audit.log", l.home, l.activeNode())
-	file := must.Get(filepath.Glob(pattern))[0]
-	before := must.Get(os.Open(file)) // No new file can get its inode.
-	defer before.Close()
-	for must.Get(before.Stat()).Size() < 17<<20 && l.isAt(file, before) {
-		l.client.sendLongRequest()
-	}
-	eventually.True(l.t, "the audit log is rotated", lookingTime, func() bool { return !l.isAt(file, before) })
-	l.client.requireAnswers()
-}
-
-func (l auditedLab) isAt(path string, file *os.File) bool {
-	current, err := os.Stat(path)
-	return err == nil && os.SameFile(current, must.Get(file.Stat()))
 }
 
 func (l auditedLab) activeNode() string {
@@ -115,7 +85,7 @@ func (l auditedLab) activeNode() string {
 // awaitUpload requires that the entries up to now reach the bucket, although nobody asks for that.
 func (l auditedLab) awaitUpload(c *company) {
 	written := time.Now()
-	l.client.requireAnswers()
+	l.writer.requireWrites(l.t)
 	eventually.True(l.t, "the bucket has the entries", lookingTime, func() bool {
 		for _, path := range must.Get(filepath.Glob(c.path("store/backups/try/audit/try/*/*"))) {
 			piece, err := audittrail.ParseName(filepath.Base(path))
@@ -128,25 +98,14 @@ func (l auditedLab) awaitUpload(c *company) {
 	l.t.Logf("the entries have reached the bucket after %s", time.Since(written).Round(time.Second))
 }
 
-func (l auditedLab) losePower() {
-	l.types("imagebuild snapshot fetch try")
-	l.client.requireAnswers()
-	l.types("imagebuild lab kill try --yes")
-	l.types("imagebuild audit try --path secret/first --operation read 2>&1 || echo exit status $?",
-		"owner", "secret/data/first", "cannot be asked", "exit status 1")
-	l.prometheus.Await(l.t, noActiveNode, 2*time.Minute)
-	l.resume()
-}
-
 func (l auditedLab) resume() {
 	l.types(up)
-	l.client.connect()
 	l.requireCalm(noActiveNode)
 }
 
 // requireCalm requires service, and that no other critical alerts have fired since the last call.
 func (l auditedLab) requireCalm(alerts ...string) {
-	l.client.requireAnswers()
+	l.writer.requireWrites(l.t)
 	l.prometheus.AwaitService(l.t, 3)
 	l.prometheus.RequireNoPage(l.t, alerts...)
 }
@@ -157,21 +116,8 @@ func (l auditedLab) replaceActiveNode() {
 	l.requireCalm()
 }
 
-func (l auditedLab) fetchAsAJob() {
-	l.types("mkdir -p try/keys/fetchers; ssh-keygen -q -t ed25519 -N '' -f job; cp job.pub try/keys/fetchers; " + up)
-	l.types(`HOME="$PWD/job-home" imagebuild snapshot fetch try --identity job`)
-	l.types(`! HOME="$PWD/job-home" imagebuild audit try --identity job`)
-}
-
 // destroy leaves the client running, so that the last answers precede the end of the servers only just.
 func (l auditedLab) destroy() {
 	l.types("imagebuild destroy try --yes --cluster try")
-	l.client.stop()
-}
-
-func (l auditedLab) damageAPiece() {
-	pieces := must.Get(filepath.Glob(l.home + "/try/backups/audit/try/*/*"))
-	must.NoError(l.t, os.Truncate(pieces[0], 100))
-	l.types("imagebuild audit try --path "+numberedFolder+" >found || echo exit status $?; test -s found",
-		filepath.Base(pieces[0]), "exit status 1")
+	l.writer.stop()
 }

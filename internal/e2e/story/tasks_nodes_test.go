@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"fmt"
@@ -124,7 +124,6 @@ func (k *task) changeMachines() {
 		k.complete()
 	})
 	k.restartAndReboot()
-	k.changeCredentialAndDestroy()
 }
 
 func (k *task) restartAndReboot() {
@@ -132,15 +131,6 @@ func (k *task) restartAndReboot() {
 	k.requireChange(lastStarts, func() {
 		k.whileHoldersUnseal(func() { k.alice.follows("node restart", "restarted", "rebooted") })
 	})
-}
-
-func (k *task) changeCredentialAndDestroy() {
-	withoutBucket := k.read(prodInventory)
-	c := k.useBucket()
-	k.changeCredential(c)
-	k.destroy(c)
-	k.write(prodInventory, withoutBucket)
-	k.startCluster() // It could not enable the engine in the old data.
 }
 
 func (k *task) addAndRemoveMachine() {
@@ -189,18 +179,4 @@ func (k *task) changeCredential(c *company) {
 	k.alice.follows("age -a")
 	k.types(upProd, "Send strongroom.snapshot.access, strongroom.snapshot.secret with it")
 	k.types(take, "s3:backups")
-}
-
-func (k *task) destroy(c *company) {
-	backups := "find prod/backups/ " + c.path("store") + " -name '*.snap.age'"
-	k.alice.keys = "prod\n"
-	k.alice.follows("imagebuild destroy prod\n", "The cluster prod is destroyed.")
-	k.types(backups, "prod/backups/prod.", "store/backups/prod/")
-	k.types("! "+upProd, "its backups were kept")
-
-	k.alice.keys = "prod\n"
-	k.alice.follows("--delete-backups")
-	if left := k.types(backups); left != "" {
-		k.t.Errorf("these backups are left:\n%s", left)
-	}
 }

@@ -1,6 +1,6 @@
-//go:build slow
+//go:build bake
 
-package lab
+package story
 
 import (
 	"errors"
@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
@@ -17,57 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-type taskCase struct {
-	page string
-	play func(*task)
-	// alerts are the critical ones that the page causes on purpose, or that an earlier page has left.
-	alerts []string
-}
-
-// Each case begins with a healthy cluster. The machines come after the keys, because they end with a new cluster. The
-// seal comes last, because its key service ends with the subtest.
-var taskCases = []taskCase{
-	{"docs/start/keep.md", (*task).makeChange, nil},
-	{"docs/operate/backups.md", (*task).backUp, nil},
-	{"docs/operate/disks.md", (*task).readPartitioning, nil},
-	{"docs/operate/certificates.md", (*task).keepCertificates, []string{rootTokenUsed}},
-	{"docs/operate/network.md", (*task).changeNetwork, []string{rootTokenUsed}},
-	{"docs/operate/upgrade.md", (*task).upgradeNodes, []string{rootTokenUsed}},
-	{"docs/operate/logs.md", (*task).shipLogs, []string{rootTokenUsed}},
-	{"docs/operate/key-holders.md", (*task).keepKeys, []string{rootTokenUsed, noActiveNode}},
-	{"docs/operate/machines.md", (*task).changeMachines, []string{rootTokenUsed, noActiveNode}},
-	{"docs/operate/seals.md", (*task).changeSeal, []string{rootTokenUsed, noActiveNode}},
-}
-
-// TestTasks follows the pages about a running cluster in one lab of containers.
-func TestTasks(t *testing.T) {
-	prod := startProd(t, (*team).makeSSHKey)
-	prod.watch()
-	ok := true
-	for _, c := range taskCases {
-		ok = ok && t.Run(c.name(), func(t *testing.T) { c.follow(t, prod) }) // A failure leaves the cluster broken.
-	}
-}
-
-func (c taskCase) name() string { return strings.TrimSuffix(filepath.Base(c.page), ".md") }
-
-func (c taskCase) follow(t *testing.T, prod *team) {
-	k := &task{team: prod.in(t), lasting: prod, page: docstest.Follow(t, c.page)}
-	k.alice = k.openTerminal("alice")
-	k.bob = k.openTerminal("bob")
-	k.carol = k.openTerminal("carol")
-	c.play(k)
-	k.prometheus.RequireNoPage(t, c.alerts...)
-	k.repeats("imagebuild up prod --dry-run && imagebuild status prod") // After a repair, the agents must log in again.
-	k.requireHealth()
-	k.awaitService()
-	k.prometheus.RequireNoPage(t, c.alerts...)
-}
-
 // task is the team with a page, and a terminal for each person.
 type task struct {
 	*team
-	lasting           *team // for services that the cluster still needs after the subtest
 	page              *docstest.Guide
 	alice, bob, carol *terminal
 }
@@ -148,10 +99,6 @@ func (k *task) addToNodes(block string) { k.edit(prodInventory, `auth "cert" \{\
 func (k *task) addCredentials(lines string) { k.edit(prodInventory, `credentials = \[`, "$0\n"+lines) }
 
 func (k *task) setParameter(line string) { k.edit(prodTemplate, `parameters = \{`, "$0\n"+line) }
-
-func (k *task) read(name string) string {
-	return string(must.Get(os.ReadFile(filepath.Join(k.home, name))))
-}
 
 func (k *task) write(name, content string) {
 	must.NoError(k.t, os.WriteFile(filepath.Join(k.home, name), []byte(content), 0o600))
