@@ -84,6 +84,9 @@ func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
+	if isRetired {
+		return a.Outbox.End(ctx)
+	}
 	_, err = a.Outbox.Flush(ctx)
 	return err
 }

@@ -103,8 +103,7 @@ func (u *stoppedUnits) Stop(_ context.Context, name string) error {
 
 func TestRetiredNodeStopsItsServerAndWaitsOnlyForAnObjectStore(t *testing.T) {
 	root := t.TempDir()
-	must.NoError(t, os.MkdirAll(filepath.Dir(root+outbox.SocketPath), 0o700))
-	must.NoError(t, os.WriteFile(root+outbox.SocketPath, nil, 0o600)) // Nothing answers there.
+	must.NoError(t, os.MkdirAll(filepath.Dir(root+outbox.SocketPath), 0o700)) // Nothing answers there.
 	units := &stoppedUnits{}
 	a := &Agent{Options: Options{Units: units, Outbox: &outbox.Client{Root: root}}}
 	a.Server.Unit = "vault.service"

@@ -69,6 +69,18 @@ func (c Client) Flush(ctx context.Context) (Status, error) {
 	return s, s.checkUploaded()
 }
 
+// End is for a node whose server has stopped for good. Once all entries have a copy, it uploads a final piece, which shows that.
+func (c Client) End(ctx context.Context) error {
+	if _, err := c.Flush(ctx); err != nil {
+		return err
+	}
+	if _, err := call[Status](ctx, c, "end", request{}); err != nil {
+		return err
+	}
+	_, err := c.Flush(ctx)
+	return err
+}
+
 func (s Status) checkUploaded() error {
 	if len(s.Stores) == 0 || s.OnlyHereSince.IsZero() {
 		return nil

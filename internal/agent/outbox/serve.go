@@ -40,6 +40,7 @@ type listing struct {
 func (o *Outbox) Serve(ctx context.Context, listener net.Listener) error {
 	mux := http.NewServeMux()
 	mux.Handle("POST /seal", handler(inJSON(o.sealNow)))
+	mux.Handle("POST /end", handler(inJSON(locked(o, o.end))))
 	mux.Handle("POST /status", handler(inJSON(locked(o, o.currentStatus))))
 	mux.Handle("POST /waiting", handler(inJSON(locked(o, o.waiting))))
 	mux.Handle("POST /copied", handler(inJSON(locked(o, o.copied))))
@@ -101,6 +102,27 @@ func (o *Outbox) sealNow(ctx context.Context, _ request) (Status, error) {
 	defer o.mu.Unlock()
 	o.askedAt = time.Time{}
 	return o.publish(), errors.Join(err, o.missedFailure)
+}
+
+// end adds a final piece, unless the head is one.
+func (o *Outbox) end(ctx context.Context, _ request) (Status, error) {
+	if o.state.Head.IsFinal() {
+		return o.status(), nil
+	}
+	w, err := o.writer()
+	if err != nil {
+		return Status{}, err
+	}
+	final, err := w.SealFinal(o.Now())
+	if err != nil {
+		return Status{}, err
+	}
+	if err := o.hold(ctx, w.Cluster, final.Piece, final.Content); err != nil {
+		return Status{}, err
+	}
+	o.state.Head = final.Piece
+	err = o.save()
+	return o.status(), err
 }
 
 func (o *Outbox) currentStatus(context.Context, request) (Status, error) {

@@ -111,19 +111,10 @@ func TestFlushSucceedsOnlyWhenTheEntriesHaveACopy(t *testing.T) {
 	store := newBucket(t, "a")
 	m := newMachine(t, store)
 	flush := func() error {
-		result := make(chan error)
-		go func() {
+		return m.whileUploading(store, func() error {
 			_, err := m.client.Flush(t.Context())
-			result <- err
-		}()
-		for {
-			select {
-			case err := <-result:
-				return err
-			case <-time.After(20 * time.Millisecond):
-				_ = m.upload(store) // Flush reports the failure.
-			}
-		}
+			return err
+		})
 	}
 	m.write()
 	store.isDown.Store(true)
@@ -133,4 +124,45 @@ func TestFlushSucceedsOnlyWhenTheEntriesHaveACopy(t *testing.T) {
 	store.isDown.Store(false)
 	must.NoError(t, flush())
 	m.requireAllOnce(store)
+}
+
+func TestFinalPieceFollowsAllEntriesOnce(t *testing.T) {
+	for name, entries := range map[string]int{"an active node": 2, "a standby": 0} {
+		store := newBucket(t, "a")
+		m := newMachine(t, store)
+		end := func() error { return m.client.End(t.Context()) }
+		for range entries {
+			m.write()
+		}
+		store.isDown.Store(true)
+		err := m.whileUploading(store, end)
+		endsTooEarly := entries > 0 && m.status().Heads[0].IsFinal()
+		if err == nil || endsTooEarly {
+			t.Errorf("%s during an outage: %v, with the heads %v", name, err, m.status().Heads)
+		}
+
+		store.isDown.Store(false)
+		must.NoError(t, m.whileUploading(store, end))
+		m.restart()
+		must.NoError(t, m.whileUploading(store, end))
+		m.requireAllOnce(store)
+		finals := slices.DeleteFunc(m.pieces(store), func(l audittrail.Listed) bool { return !l.Piece.IsFinalOf("first") })
+		if len(finals) != 1 || finals[0].Piece != m.status().Heads[0] {
+			t.Errorf("%s has the final pieces %v, and the heads %v", name, finals, m.status().Heads)
+		}
+	}
+}
+
+// whileUploading plays the unit that uploads.
+func (m *machine) whileUploading(store objectstore.Store, work func() error) error {
+	result := make(chan error)
+	go func() { result <- work() }()
+	for {
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(20 * time.Millisecond):
+			_ = m.upload(store) // The work reports the failure.
+		}
+	}
 }

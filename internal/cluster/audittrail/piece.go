@@ -24,6 +24,7 @@ type Piece struct {
 	Stream      string     // the fingerprint of the key that signs the stream
 	Number      uint64     // from 1
 	After       time.Time  // the previous piece's Last; zero for the first piece
+	Ends        string     // in a final piece, the fingerprint of the id of the node that has retired
 	Sum         string     // the beginning of the file's SHA-256
 }
 
@@ -41,7 +42,7 @@ var ErrDamaged = errors.New("the piece is damaged")
 
 var nameForm = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(\d{8}T\d{6}Z)-(\d{6}Z)\.([A-Za-z0-9._-]{1,64})\.([0-9a-f]{16})\.(\d{6,15})\.after-(\d{8}T\d{6}Z|start)` +
-		`(?:\.of-(` + lineage.Pattern + `))?\.([0-9a-f]{16})\.jsonl\.zst\.age$`)
+		`(?:\.of-(` + lineage.Pattern + `))?(?:\.ends-([0-9a-f]{16}))?\.([0-9a-f]{16})\.jsonl\.zst\.age$`)
 })
 
 // Name returns the name of the piece's file. Names sort by time.
@@ -54,10 +55,13 @@ func (p Piece) stem() string {
 		after = p.After.Format(stampForm)
 	}
 	stem := fmt.Sprintf("%s-%s.%s.%s.%06d.after-%s", p.First.Format(stampForm), p.Last.Format(clockForm), p.Node, p.Stream, p.Number, after)
-	if p.Lineage == lineage.Unnamed {
-		return stem
+	if p.Lineage != lineage.Unnamed {
+		stem += ".of-" + string(p.Lineage)
 	}
-	return stem + ".of-" + string(p.Lineage)
+	if p.IsFinal() {
+		stem += ".ends-" + p.Ends
+	}
+	return stem
 }
 
 // ParseName parses the name of a piece. A name that it accepts is safe as the name of a file, and on a terminal.
@@ -67,7 +71,7 @@ func ParseName(name string) (Piece, error) {
 		return Piece{}, notAName(name)
 	}
 	// A value that cannot be parsed gives another name, which is refused below.
-	p := Piece{Node: parts[3], Stream: parts[4], Lineage: lineage.ID(parts[7]), Sum: parts[8]}
+	p := Piece{Node: parts[3], Stream: parts[4], Lineage: lineage.ID(parts[7]), Ends: parts[8], Sum: parts[9]}
 	p.First, _ = time.Parse(stampForm, parts[1])
 	p.Last, _ = time.Parse(stampForm, parts[1][:len(stampForm)-len(clockForm)]+parts[2])
 	p.Number, _ = strconv.ParseUint(parts[5], 10, 64)
@@ -84,6 +88,12 @@ func notAName(name string) error {
 
 // IsZero reports whether p stands for no piece.
 func (p Piece) IsZero() bool { return p.Number == 0 }
+
+// IsFinal reports whether the piece says that its node has retired, and has uploaded all its entries. It contains none.
+func (p Piece) IsFinal() bool { return p.Ends != "" }
+
+// IsFinalOf reports whether p is the final piece of the node with an id.
+func (p Piece) IsFinalOf(nodeID string) bool { return p.Ends == fingerprint([]byte(nodeID)) }
 
 // IsOfSameStream reports whether one key has signed both pieces.
 func (p Piece) IsOfSameStream(other Piece) bool { return p.Stream == other.Stream }

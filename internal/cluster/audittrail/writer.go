@@ -55,6 +55,17 @@ func (w Writer) Seal(log *io.SectionReader, written time.Time) (Sealed, error) {
 	if e.first.IsZero() {
 		piece = w.next(written, written)
 	}
+	return w.seal(piece, log, e)
+}
+
+// SealFinal returns the final piece that follows Head.
+func (w Writer) SealFinal(at time.Time) (Sealed, error) {
+	piece := w.next(at, at)
+	piece.Ends = fingerprint([]byte(w.NodeID))
+	return w.seal(piece, bytes.NewReader(nil), extent{})
+}
+
+func (w Writer) seal(piece Piece, log io.ReaderAt, e extent) (Sealed, error) {
 	body, err := compress(log, e.size)
 	if err != nil {
 		return Sealed{}, err

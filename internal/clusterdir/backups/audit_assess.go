@@ -57,6 +57,8 @@ type auditAssessor struct {
 	outboxes   map[string][]audittrail.Listed // by node
 	accepted   clusterdir.AuditLosses
 	news       newLosses
+	// knowsRetirements is false if a store that may have a final piece cannot be listed.
+	knowsRetirements bool
 }
 
 // AssessAudit changes nothing, and needs no private key.
@@ -72,6 +74,10 @@ func assessAudit(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (*au
 	if err != nil {
 		return a, err
 	}
+	retired, unlisted := retirements(ctx, r, record, v)
+	a.news.retired = retired
+	a.knowsRetirements = unlisted == nil
+	record.Audit = record.Audit.With(retired...)
 	a.family = record.FamilyIn(v)
 	a.accepted = record.AuditLosses
 	a.streams = slices.DeleteFunc(slices.Clone(record.Audit), func(s clusterdir.AuditStream) bool { return s.Former })

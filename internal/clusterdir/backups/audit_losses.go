@@ -18,6 +18,7 @@ type newLosses struct {
 	sentences []string
 	noted     clusterdir.AuditLosses
 	goneHosts []string
+	retired   []clusterdir.AuditStream // These have lost nothing.
 }
 
 // askToAccept reports a new loss. advice is what a person may want to do first.
@@ -43,6 +44,7 @@ func (a *auditAssessor) checkOverflow(n clusterdir.Node) {
 // checkAbsences asks for nothing while a node may come back, because the check of the nodes does.
 func (a *auditAssessor) checkAbsences(heads []audittrail.Piece) {
 	for _, machine := range a.absences {
+		machine.isGone = machine.isGone && a.knowsRetirements
 		narrowed := machine.Narrowed(heads, a.attributed, a.run.Names.Name)
 		if a.Checked {
 			narrowed.After = a.endOfCopies(narrowed, heads)
@@ -131,13 +133,15 @@ func (a *auditAssessor) isAccepted(gap audittrail.Gap) bool {
 	})
 }
 
-// AcceptAuditLosses reports each new loss that nobody can repair, and notes it in the record. Without one, it writes nothing.
+// AcceptAuditLosses reports each new loss that nobody can repair, and notes it in the record, together with the
+// machines that have retired. Without either, it writes nothing.
 func AcceptAuditLosses(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 	if !slices.ContainsFunc(v.Nodes, keepsAudit) {
 		return nil
 	}
 	a, _ := assessAudit(ctx, r, v) // What cannot be checked is no loss, and status reports it.
-	if len(a.news.sentences) == 0 || ctx.Err() != nil {
+	hasNews := len(a.news.sentences) > 0 || len(a.news.retired) > 0
+	if !hasNews || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	for _, loss := range a.news.sentences {
@@ -146,6 +150,7 @@ func AcceptAuditLosses(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 	end := auditRecord{r}.end(clusterdir.AuditLost)
 	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
 		record.AuditLosses = record.AuditLosses.With(a.news.noted)
+		record.Audit = record.Audit.With(a.news.retired...)
 		record.Audit = record.Audit.WithEnd(end, func(s clusterdir.AuditStream) bool {
 			return slices.Contains(a.news.goneHosts, s.Host) && !isHeld(v, s) && endOf(*record, s).IsZero()
 		})

@@ -208,3 +208,40 @@ func TestSearchOfAClusterThatIsOffMissesTheNodesWithoutARecord(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestMachineThatHasRetiredByItselfHasLostNothing(t *testing.T) {
+	hourAgo := time.Now().Add(-time.Hour)
+	for name, recorded := range map[string]func(*auditSite) clusterdir.AuditStream{
+		"an active node": func(s *auditSite) clusterdir.AuditStream { return clusterdir.AuditStream{Head: s.gone.Write(hourAgo)} },
+		"a standby": func(*auditSite) clusterdir.AuditStream {
+			return clusterdir.AuditStream{Standby: clusterdir.AuditStandby{Name: "prod-2", NodeID: "prod-2"}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newAuditSite(t)
+			s.useBucket()
+			stream := recorded(s)
+			stream.Host = "other"
+			stream.Seen = hourAgo
+			s.record(stream)
+			s.gone.Write(time.Now())
+			if state := s.assess(); len(state.Lost) != 1 {
+				t.Errorf("without a final piece: %+v", state)
+			}
+
+			final := s.gone.Retire()
+			if state := s.assess(); len(state.Lost)+len(state.Unasked)+len(state.Tasks) > 0 {
+				t.Errorf("with a final piece: %+v", state)
+			}
+			s.accept()
+			if len(s.said) > 0 {
+				t.Errorf("up has said %q", s.said)
+			}
+
+			must.NoError(t, os.Remove(audittest.Path(s.gone.Bucket, final)))
+			if state := s.assess(); len(state.Lost) > 0 || len(state.Missing) != 1 {
+				t.Errorf("up has not recorded the end: %+v", state)
+			}
+		})
+	}
+}

@@ -23,12 +23,14 @@ func AuditSources(ctx context.Context, r *clusterdir.Run) (auditfetch.Sources, e
 		return auditfetch.Sources{}, err
 	}
 	s := auditfetch.Sources{All: []auditfetch.Source{localAudit(r)}, Keep: auditRetention(ctx, r)}
-	for _, stream := range record.Audit {
-		s.Heads = append(s.Heads, stream.Head)
-	}
 	var v clusterdir.View
 	if !record.Teardown.Finished {
 		v, err = r.Observe(ctx)
+	}
+	retired, _ := retirements(ctx, r, record, v) // The search reports a store that it cannot list.
+	record.Audit = record.Audit.With(retired...)
+	for _, stream := range record.Audit {
+		s.Heads = append(s.Heads, stream.Head)
 	}
 	s.Family = record.FamilyIn(v)
 	for _, machine := range absencesIn(r.Dir, record, v) {

@@ -32,5 +32,6 @@ func (s *site) terminateActiveNode() {
 	if !released {
 		s.t.Errorf("%s has not released its termination", leaving.ID)
 	}
-	s.alice.Expect(0, status, whole, "!"+leaving.ID)
+	s.alice.Expect(0, status, whole, "!"+leaving.ID, "!LOST")
+	s.alice.Expect(0, "imagebuild audit "+cluster+" --since 1h --path sys/step-down")
 }

@@ -103,6 +103,17 @@ func (n *Node) Write(at time.Time) audittrail.Piece {
 func (n *Node) write(at time.Time) audittrail.Piece {
 	line := fmt.Sprintf("{\"time\":%q}\n", at.Format(time.RFC3339Nano))
 	sealed := must.Get(n.writer.Seal(io.NewSectionReader(strings.NewReader(line), 0, int64(len(line))), at))
+	return n.keep(sealed)
+}
+
+// Retire seals the final piece.
+func (n *Node) Retire() audittrail.Piece {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.keep(must.Get(n.writer.SealFinal(time.Now())))
+}
+
+func (n *Node) keep(sealed audittrail.Sealed) audittrail.Piece {
 	put(n.Outbox, sealed)
 	if n.Bucket != "" && !n.BucketFails {
 		put(n.Bucket, sealed)
