@@ -127,7 +127,7 @@ release: deps ## make the files of a release in out/release: the plugin for `pac
 
 .PHONY: check
 check: lint ## lint and the unit tests: what to run before every commit
-	$(GO) test ./...
+	$(TREE) $(GO) test ./...
 
 .PHONY: lint
 lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Windows
@@ -154,16 +154,20 @@ plugin-check: build ## packer-sdc's own check of the plugin
 	@cd bin && "$$(../tools/build --path packer-sdc)" plugin-check packer-plugin-strongroom
 
 # Tests with real programs: Packer, the server, virtual machines.
-PROOF     = STRONGROOM_TEST_SERVER='$(SERVER)' STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
+PROOF     = STRONGROOM_TEST_SERVER='$(SERVER)' STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test
+# go test repeats only the packages whose inputs have changed. These digests add the inputs that it cannot see.
+TREE      = STRONGROOM_TEST_TREE=$$(tools/test-inputs tree)
+INPUTS    = -exec "env STRONGROOM_TEST_INPUTS=$(SERVER)-$$(tools/test-inputs all '$(PACKER)' '$(VAULT_BINARY)' $${OPENBAO_BINARY:-$(OPENBAO_BINARY)})"
 RESULTS  := .build/test.json
+SKIPS    ?= tools/allowed-skips
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
-REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport tools/allowed-skips
+REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport '$(SKIPS)'
 # lint has run go vet already. A package that hangs prints its stacks well before CI is stopped, at 90 minutes.
-QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 45m
+QUICK     = $(TREE) $(PROOF) $(INPUTS) -json -vet=off -tags bake,boot -timeout 45m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/platform/lab ./internal/image ./internal/cluster ./internal/e2e/autoscaling ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/drill ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/e2e/story ./internal/image ./internal/cluster ./internal/e2e/autoscaling ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/drill ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/harden ./internal/harden/answerfile ./internal/node/configure
 
 .PHONY: test
@@ -189,7 +193,7 @@ test-slow: slow-area deps plugin ## the slow tests that have not passed on this 
 	@tools/build $$(tools/slow tools $(SLOW))
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
 	@mkdir -p .build; export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
-		exec tools/slow run $(SLOW) $(if $(AGAIN),-again) env $(PROOF) -vet=off
+		exec tools/slow run $(SLOW) $(if $(AGAIN),-again) env $(PROOF) -count 1 -vet=off
 
 .PHONY: test-install
 test-install: deps tools ## Debian's installer makes a node in QEMU, from the network to the gate: an hour and more without KVM
@@ -203,10 +207,10 @@ BENCH   ?= .
 FIGURES := $(CURDIR)/.build/figures.md
 # All have the same tags, so that no package is compiled twice. go test builds first, and then runs one package at a time,
 # without a time limit.
-MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
+MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -count 1 -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
 # Packages with benchmarks. Those that take long run once, in this order.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/platform/lab
+ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/e2e/story
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern

@@ -1,4 +1,4 @@
-# Runs the linters and the unit tests on pull requests and on the main branch. release.yml calls it before a release.
+# Runs `make test` on pull requests and on the main branch. release.yml calls it before a release.
 name: check
 
 on:
@@ -29,5 +29,20 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make deps
-      - run: make check
+      # Without micromamba, the tests of Terraform and of the scanners would be skipped.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Allow no skip for want of a server or a tool
+        run: |
+          awk -v RS= -v ORS='\n\n' '!/micromamba|OpenBao is not here/' tools/allowed-skips >"$RUNNER_TEMP/skips"
+          make tools SERVER=openbao
+          echo "OPENBAO_BINARY=$(tools/build --path openbao)" >>"$GITHUB_ENV"
+      - run: make test SKIPS="$RUNNER_TEMP/skips"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test
+          path: .build/test.json
+          include-hidden-files: true

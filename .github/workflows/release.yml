@@ -1,4 +1,4 @@
-# Turns a tag vX.Y.Z into a draft release, if `make check` passes. "Publish a release" in docs/development/code.md lists the
+# Turns a tag vX.Y.Z into a draft release, if `make test` passes. "Publish a release" in docs/development/code.md lists the
 # repository and the secrets that this workflow needs.
 name: release
 
@@ -33,10 +33,7 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends gh
           make deps
-      - name: Check what is generated, and the plugin
-        run: |
-          make check-generated
-          make plugin-check
+      - run: make plugin-check
       - name: Import the key
         id: key
         uses: crazy-max/ghaction-import-gpg@v6

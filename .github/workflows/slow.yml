@@ -35,7 +35,7 @@ jobs:
       fail-fast: false
       matrix:
         suite: ${{ fromJSON(needs.suites.outputs.names) }}
-        # No suite repeats the tests of `make test`, which leaves OpenBao out.
+        # No suite repeats the tests of `make test`, whose clusters run Vault.
         include:
           - suite: openbao
     runs-on: ubuntu-24.04
@@ -49,6 +49,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # The story builds the last release.
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
@@ -95,6 +96,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # The story builds the last release.
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
@@ -106,7 +108,7 @@ jobs:
           echo "$VARIABLE=$program" >>"$GITHUB_ENV"
         env:
           VARIABLE: ${{ matrix.variable }}
-      - run: make test-slow AREA=containers
+      - run: make test-slow AREA=story
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // workDir holds what the tests of this package bake; the images go with it.
@@ -299,6 +300,7 @@ var (
 )
 
 func buildHostcheck(architecture string) (string, error) {
+	tooltest.DependOnTree()
 	path := filepath.Join(workDir, "hostcheck-"+architecture)
 	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "./cmd/hostcheck")
 	build.Dir = "../../.."

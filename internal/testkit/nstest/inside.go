@@ -1,6 +1,7 @@
 package nstest
 
 import (
+	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 const insideVariable = "STRONGROOM_TEST_INSIDE"
@@ -37,7 +39,8 @@ func Rerun(t testing.TB, output io.Writer, variables ...string) {
 	self, err := os.Executable()
 	must.NoError(t, err)
 	only := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
-	argv := []string{"sh", "-c", `ip link set lo up && exec "$@"`, "sh", self, "-test.v", "-test.run=" + only}
+	inputs := filepath.Join(t.TempDir(), "inputs")
+	argv := []string{"sh", "-c", `ip link set lo up && exec "$@"`, "sh", self, "-test.v", "-test.run=" + only, "-test.testlogfile=" + inputs}
 	passed := "--- PASS: " + t.Name() + " "
 	switch t := t.(type) {
 	case *testing.B:
@@ -68,6 +71,9 @@ func Rerun(t testing.TB, output io.Writer, variables ...string) {
 	}
 	if !strings.Contains(log.String(), passed) {
 		t.Fatal("the test was skipped or not found in its namespaces")
+	}
+	if bytes.Contains(must.Get(os.ReadFile(inputs)), []byte("getenv "+tooltest.TreeVariable)) {
+		tooltest.DependOnTree()
 	}
 }
 

@@ -98,6 +98,7 @@ func (p packages) Import(path string) (*types.Package, error) {
 
 // goList returns the fields of each package, which the format separates with "|".
 func goList(t testing.TB, format string, arguments []string) [][]string {
+	tooltest.DependOnTree()
 	list := exec.Command("go", append([]string{"list", "-f", format}, arguments...)...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()

@@ -42,9 +42,17 @@ func Build(t testing.TB, name string) string {
 	return strings.TrimSpace(string(path))
 }
 
-// Root returns the top directory of the repository, which contains the test's working directory.
+// TreeVariable contains a digest of the working tree in `make test`.
+const TreeVariable = "STRONGROOM_TEST_TREE"
+
+// DependOnTree makes go test repeat the package's tests after a change of any source or page. Its cache sees the variables and
+// the files that a test reads, but not what another program reads, such as the compiler.
+func DependOnTree() { _ = os.Getenv(TreeVariable) }
+
+// Root returns the top directory of the repository, which contains the test's working directory. It calls [DependOnTree].
 func Root(t testing.TB) string {
 	t.Helper()
+	DependOnTree()
 	dir, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
