@@ -215,6 +215,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'up{job="strongroom", cluster="prod", node="prod-1", instance="prod1"}', values: '1 1 0x9'}
+      - {series: 'hostcheck_server_state{job="strongroom", cluster="prod", node="prod-1", instance="prod1", state="active"}', values: '1 1 stale'}
       - {series: 'up{job="strongroom-failures", cluster="prod", node="prod-1", instance="prod1"}', values: '1x11'}
     alert_rule_test:
       - alertname: StrongroomNoActiveNode
