@@ -155,9 +155,10 @@ plugin-check: build ## packer-sdc's own check of the plugin
 
 # Tests with real programs: Packer, the server, virtual machines.
 PROOF     = STRONGROOM_TEST_SERVER='$(SERVER)' STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test
-# go test repeats only the packages whose inputs have changed. These digests add the inputs that it cannot see.
+# go test repeats only the packages whose inputs have changed. These digests add the inputs that it cannot see. The pattern
+# of -skip matches no test, but is a part of the key in the cache.
 TREE      = STRONGROOM_TEST_TREE=$$(tools/test-inputs tree)
-INPUTS    = -exec "env STRONGROOM_TEST_INPUTS=$(SERVER)-$$(tools/test-inputs all '$(PACKER)' '$(VAULT_BINARY)' $${OPENBAO_BINARY:-$(OPENBAO_BINARY)})"
+INPUTS    = -skip "^NoTest-$(SERVER)-$$(tools/test-inputs all '$(PACKER)' '$(VAULT_BINARY)' $${OPENBAO_BINARY:-$(OPENBAO_BINARY)})"
 RESULTS  := .build/test.json
 SKIPS    ?= tools/allowed-skips
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.

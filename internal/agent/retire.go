@@ -54,7 +54,7 @@ func (a *Agent) watchCloud(ctx context.Context, id node.Identity) {
 					})
 					// After these, the cloud terminates the machine.
 					if err == nil || errors.Is(err, lifecycle.ErrDelayUseless) {
-						return cmp.Or(a.saveAuditTrail(ctx, err == nil), err)
+						return cmp.Or(a.saveAuditTrail(ctx, err == nil, j.Origin().HasJoined()), err)
 					}
 					return err
 				},
@@ -69,7 +69,7 @@ const flushTimeout = time.Minute
 
 // saveAuditTrail returns nil when the object stores have this node's audit entries, or if there is no such store. It
 // stops a retired server first, which would otherwise go on writing entries.
-func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
+func (a *Agent) saveAuditTrail(ctx context.Context, isRetired, hasJoined bool) error {
 	if a.Outbox == nil {
 		return nil
 	}
@@ -84,11 +84,20 @@ func (a *Agent) saveAuditTrail(ctx context.Context, isRetired bool) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	if isRetired {
-		return a.Outbox.End(ctx)
+	if _, err := a.Outbox.Flush(ctx); err != nil {
+		return err
 	}
-	_, err = a.Outbox.Flush(ctx)
-	return err
+	if isRetired && hasJoined { // Another node's piece would not have the cluster's lineage.
+		a.endAuditTrail(ctx)
+	}
+	return nil
+}
+
+// endAuditTrail holds no termination up, because the final piece contains no entries.
+func (a *Agent) endAuditTrail(ctx context.Context) {
+	if err := a.Outbox.End(ctx); err != nil {
+		a.Log.WarnContext(ctx, "cannot upload the final piece of the audit log, so status will report a possible loss", "error", err)
+	}
 }
 
 // reportRetirement exports and logs the state of the node's removal. The goroutine of lifecycle.Watch calls it.

@@ -109,10 +109,10 @@ func TestRetiredNodeStopsItsServerAndWaitsOnlyForAnObjectStore(t *testing.T) {
 	a.Server.Unit = "vault.service"
 
 	must.NoError(t, node.AuditTrail{Recipients: []string{"key"}}.Write(root))
-	must.NoError(t, a.saveAuditTrail(t.Context(), true))
+	must.NoError(t, a.saveAuditTrail(t.Context(), true, true))
 
 	must.NoError(t, node.AuditTrail{Recipients: []string{"key"}, Stores: []string{"s3:backups"}}.Write(root))
-	err := a.saveAuditTrail(t.Context(), true)
+	err := a.saveAuditTrail(t.Context(), true, true)
 	if err == nil || !strings.Contains(err.Error(), "cannot reach the outbox") || strings.Join(units.stopped, " ") != "vault.service" {
 		t.Errorf("stopped %v, and got %v", units.stopped, err)
 	}

@@ -1,9 +1,10 @@
 package main
 
 import (
+	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,11 +15,16 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// packagesWith returns the packages in whose tests a line matches an expression of grep.
+// packagesWith returns the packages in whose tests a line matches an expression.
 func packagesWith(expression string) (dirs []string) {
-	grep := exec.Command("grep", "-rlE", "--include=*_test.go", expression, "cmd", "hardening", "internal", "systemd", "tools")
-	for file := range strings.FieldsSeq(string(must.Get(grep.Output()))) {
-		dirs = append(dirs, "./"+filepath.Dir(file))
+	pattern := regexp.MustCompile("(?m)" + expression)
+	for _, top := range []string{"cmd", "hardening", "internal", "systemd", "tools"} {
+		must.Do(filepath.WalkDir(top, func(file string, _ fs.DirEntry, err error) error {
+			if strings.HasSuffix(file, "_test.go") && pattern.Match(must.Get(os.ReadFile(file))) {
+				dirs = append(dirs, "./"+filepath.Dir(file))
+			}
+			return err
+		}))
 	}
 	slices.Sort(dirs)
 	return slices.Compact(dirs)

@@ -178,7 +178,7 @@ func (s ServerStatus) StateInWords() string {
 	return s.State
 }
 
-// IsSealedOnPurpose reports whether the server is held. Of the nodes of 0.5.0, only those that unseal themselves know.
+// IsSealedOnPurpose reports whether the server is held. A node that unseals itself may know that only from its TPM.
 func (s NodeStatus) IsSealedOnPurpose() bool {
 	tpmIsHeld := s.SelfUnseal != nil && s.SelfUnseal.Condition == unsealstate.Held
 	return s.Server.Held || s.Server.State == ServerSealed && tpmIsHeld

@@ -18,7 +18,7 @@ type newLosses struct {
 	sentences []string
 	noted     clusterdir.AuditLosses
 	goneHosts []string
-	retired   []clusterdir.AuditStream // These have lost nothing.
+	retired   []clusterdir.AuditStream // see retirements
 }
 
 // askToAccept reports a new loss. advice is what a person may want to do first.

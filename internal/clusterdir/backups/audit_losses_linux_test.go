@@ -237,10 +237,38 @@ func TestMachineThatHasRetiredByItselfHasLostNothing(t *testing.T) {
 			if len(s.said) > 0 {
 				t.Errorf("up has said %q", s.said)
 			}
+			if stored := must.Get(os.ReadFile(s.run.Dir.Path(clusterdir.RecordFile))); strings.Contains(string(stored), ".ends-") {
+				t.Errorf("0.6.0 cannot read this record:\n%s", stored)
+			}
 
 			must.NoError(t, os.Remove(audittest.Path(s.gone.Bucket, final)))
 			if state := s.assess(); len(state.Lost) > 0 || len(state.Missing) != 1 {
 				t.Errorf("up has not recorded the end: %+v", state)
+			}
+		})
+	}
+}
+
+func TestRetirementHidesNoLossOfAnUnrecordedSuccessor(t *testing.T) {
+	for name, retires := range map[string]bool{"it is terminated": false, "it retires too": true} {
+		t.Run(name, func(t *testing.T) {
+			s := newAuditSite(t)
+			s.useBucket()
+			hourAgo := time.Now().Add(-time.Hour)
+			s.record(clusterdir.AuditStream{Head: s.gone.Write(hourAgo), Host: "other", Seen: hourAgo})
+			s.gone.Retire()
+			successor := audittest.Start(t, s.api, "prod-3")
+			successor.Bucket = s.gone.Bucket
+			successor.Write(time.Now())
+			want := 1
+			if retires {
+				successor.Retire()
+				want = 0
+			}
+			state := s.assess()
+			s.accept()
+			if len(state.Lost) != want || len(state.Tasks) != want || len(s.said) != want || len(s.assess().Lost) != want {
+				t.Errorf("status has %+v, and up has said %q", state, s.said)
 			}
 		})
 	}

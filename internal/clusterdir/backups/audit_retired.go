@@ -14,19 +14,55 @@ import (
 // A cloud's group replaces machines without up, so the record cannot say that their streams are complete. The node says that
 // itself, with a final piece.
 
-// retirements returns the recorded streams of the gone machines that have left a final piece, with their ends.
+// retirements returns the news for the record about the gone machines that have left a final piece. Their successors may have
+// gone too before any run has recorded them, so it then includes the streams that only the stores know.
 func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Record, v clusterdir.View) ([]clusterdir.AuditStream, error) {
 	open := streamsOfGoneMachines(r.Dir, record, v)
 	if len(open) == 0 {
 		return nil, nil
 	}
-	earliest := slices.MinFunc(open, func(a, b clusterdir.AuditStream) int { return a.Seen.Compare(b.Seen) })
-	finals, err := finalPieces(ctx, r, v, earliest.Seen)
-	var retired []clusterdir.AuditStream
-	for _, final := range finals {
-		retired = append(retired, endedBy(final, open)...)
+	since := slices.MinFunc(open, func(a, b clusterdir.AuditStream) int { return a.Seen.Compare(b.Seen) }).Seen
+	heads, err := storedHeads(ctx, r, v, since)
+	var news []clusterdir.AuditStream
+	for _, head := range heads {
+		if head.IsFinal() {
+			news = append(news, endedBy(head, open)...)
+		}
 	}
-	return retired, err
+	if len(news) == 0 {
+		return nil, err
+	}
+	record.Audit = record.Audit.With(news...)
+	successors := unrecorded(heads, since, record, v)
+	isAnyHidden := len(v.Select(keepsAudit)) < len(v.Nodes)
+	if isAnyHidden && slices.ContainsFunc(successors, func(s clusterdir.AuditStream) bool { return !s.HasEnded() }) {
+		return nil, errors.New("a node that does not answer may have an unrecorded stream")
+	}
+	return append(news, successors...), err
+}
+
+// unrecorded returns the cluster's streams since a time that neither the record nor a node knows. The node's name stands for
+// the host.
+func unrecorded(heads []audittrail.Piece, since time.Time, record clusterdir.Record, v clusterdir.View) []clusterdir.AuditStream {
+	var streams []clusterdir.AuditStream
+	for _, head := range heads {
+		s := clusterdir.AuditStream{Head: head, Host: head.Node}
+		isRecorded := slices.ContainsFunc(record.Audit, func(known clusterdir.AuditStream) bool { return known.Head.IsOfSameStream(head) })
+		if isRecorded || isHeld(v, s) || head.Last.Before(since) || record.FamilyIn(v).Excludes(head.Lineage) {
+			continue
+		}
+		if head.IsFinal() {
+			s = endOfStream(head, head.Node)
+		}
+		streams = append(streams, s)
+	}
+	return streams
+}
+
+// endOfStream leaves the mark out of the piece's name, because 0.6.0 could otherwise not read the record.
+func endOfStream(final audittrail.Piece, host string) clusterdir.AuditStream {
+	final.Ends = ""
+	return clusterdir.AuditStream{Head: final, Host: host, End: clusterdir.AuditEnd{How: clusterdir.AuditSaved, Time: final.Last}}
 }
 
 func streamsOfGoneMachines(dir clusterdir.Directory, record clusterdir.Record, v clusterdir.View) []clusterdir.AuditStream {
@@ -37,29 +73,26 @@ func streamsOfGoneMachines(dir clusterdir.Directory, record clusterdir.Record, v
 	})
 }
 
-// finalPieces returns what it has found also with an error.
-func finalPieces(ctx context.Context, r *clusterdir.Run, v clusterdir.View, since time.Time) ([]audittrail.Piece, error) {
+// storedHeads returns what it has found also with an error.
+func storedHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View, since time.Time) ([]audittrail.Piece, error) {
 	sources := auditfetch.Sources{All: []auditfetch.Source{localAudit(r)}}
 	errs := []error{addAuditStores(ctx, r, v, &sources)}
 	ctx, cancel := context.WithTimeout(ctx, 3*listTime)
 	defer cancel()
-	var finals []audittrail.Piece
+	var chains audittrail.Chains
 	for _, source := range sources.All {
 		pieces, err := auditfetch.ListSince(ctx, source, since)
 		errs = append(errs, err)
 		for _, listed := range pieces {
-			if listed.Piece.IsFinal() {
-				finals = append(finals, listed.Piece)
-			}
+			chains.Add(listed.Piece)
 		}
 	}
-	return finals, errors.Join(errs...)
+	return chains.Heads(), errors.Join(errs...)
 }
 
 // endedBy returns the streams of the machine that has written a final piece. A run records all streams of a machine with one
 // time, which tells them from those of an earlier machine at that host.
 func endedBy(final audittrail.Piece, open []clusterdir.AuditStream) []clusterdir.AuditStream {
-	end := clusterdir.AuditEnd{How: clusterdir.AuditSaved, Time: final.Last}
 	var ended []clusterdir.AuditStream
 	for _, s := range open {
 		isOfMachine := slices.ContainsFunc(open, func(other clusterdir.AuditStream) bool {
@@ -67,12 +100,12 @@ func endedBy(final audittrail.Piece, open []clusterdir.AuditStream) []clusterdir
 			return isNamed && other.Host == s.Host && other.Seen.Equal(s.Seen)
 		})
 		if isOfMachine {
-			s.End = end
+			s.End = endOfStream(final, s.Host).End
 			ended = append(ended, s)
 		}
 	}
 	if len(ended) == 0 {
 		return nil
 	}
-	return append(ended, clusterdir.AuditStream{Head: final, Host: ended[0].Host, End: end})
+	return append(ended, endOfStream(final, ended[0].Host))
 }

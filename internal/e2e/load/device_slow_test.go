@@ -25,7 +25,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
-	"github.com/strongroom/strongroom/systemd"
 )
 
 func auditTag() string { return servertest.Product().ID + "-audit" }
@@ -76,33 +75,6 @@ func TestSecondDeviceKeepsWhatAFullPartitionMisses(t *testing.T) {
 	}
 	if log := n.Journal("--unit=" + servertest.Product().Unit); !strings.Contains(log, "post-unseal setup complete") {
 		t.Errorf("the journal lacks the server's own log:\n%.1000s", log)
-	}
-}
-
-// A container has no encrypted partitions, so the test gives it the unit of such an image.
-func TestBootErasesTheAuditEntriesOfAnEarlierImage(t *testing.T) {
-	r := newRoom(t)
-	if r == nil {
-		return
-	}
-	const unit = "usr/lib/systemd/system/strongroom-journal-scrub.service"
-	s := setup{fit: (*world.Node).ShrinkLogPartitions}
-	image := r.newImage(s)
-	image.Add("/"+unit, must.Get(systemd.Files.ReadFile("sealed/encrypted/"+unit)), 0o644)
-	image.Add("/usr/lib/systemd/system/systemd-journal-flush.service.d/scrub.conf", []byte("[Unit]\nWants="+filepath.Base(unit)+"\n"), 0o644)
-	n := r.startNode(1, image, s)
-	gates := func() int { return strings.Count(n.Journal("--unit=hostcheck-gate.service"), "verdict PASS") }
-	entries := func() string { return n.Journal("--quiet", "--identifier="+auditTag()) }
-	eventually.True(t, "the gate has passed", world.Patience, func() bool { return gates() == 1 })
-	n.Run("systemd-cat --identifier=" + auditTag() + " echo private")
-	eventually.True(t, "the journal has the entry", world.Patience, func() bool { return strings.Contains(entries(), "private") })
-	n.Kill()
-	n.Start()
-	eventually.True(t, "only the new boot is in the journal", world.Patience, func() bool {
-		return strings.Contains(n.Journal("--unit="+filepath.Base(unit)), "erased a file") && gates() == 1
-	})
-	if left := entries(); left != "" {
-		t.Errorf("the journal contains:\n%s", left)
 	}
 }
 

@@ -21,7 +21,6 @@ import (
 type auditedLab struct {
 	*user
 	writer     *writer
-	began      mark
 	prometheus *promtest.Watcher
 }
 
@@ -44,7 +43,7 @@ func TestAuditLogReachesTheBucket(t *testing.T) {
 	l.replaceActiveNode()
 	l.destroy()
 	l.types("rm -rf try/backups") // A fresh clone has only the bucket.
-	l.writer.requireInLog(l.user, l.began)
+	l.writer.requireInLog(l.user, mark{})
 }
 
 // Only a virtual machine enforces the AppArmor profiles of the upload and of the operator's download.
@@ -53,13 +52,13 @@ func TestAuditLogLeavesAVirtualMachine(t *testing.T) {
 	u := install(t, t.TempDir())
 	u.writeDirectory("--platform lab --nodes 1 " + offerBucket(u, c))
 	u.start()
-	l := auditedLab{user: u, began: mark{time: time.Now()}, writer: startWriter(u, "try")}
+	l := auditedLab{user: u, writer: startWriter(u, "try")}
 	l.awaitUpload(c)
 	l.types("imagebuild snapshot fetch try")
 	l.types(`if grep -aF 'apparmor="DENIED"' try/lab.state/*/console.log; then false; fi`)
 	l.destroy()
 	l.types("rm -rf try/backups")
-	l.writer.requireInLog(l.user, l.began)
+	l.writer.requireInLog(l.user, mark{})
 }
 
 // offerBucket returns the flags of init for the company's object store.
@@ -72,7 +71,7 @@ func offerBucket(u *user, c *company) string {
 func startAudited(u *user, flags string) auditedLab {
 	u.writeDirectory("--platform container " + flags)
 	u.start()
-	l := auditedLab{user: u, began: mark{time: time.Now()}, writer: startWriter(u, "try")}
+	l := auditedLab{user: u, writer: startWriter(u, "try")}
 	l.prometheus = promtest.Watch(u.t, filepath.Join(u.home, "try"))
 	l.prometheus.AwaitService(u.t, 3)
 	return l

@@ -49,11 +49,18 @@ func (e *emergency) requireCurrentMarks() {
 }
 
 func (e *emergency) cutPower() {
-	e.types("imagebuild snapshot fetch prod")
+	e.prometheus.Fired(e.t) // Those are of earlier chapters.
+	logged := e.writer.mark()
+	e.types(loginProd + "vault kv get secret/first; imagebuild snapshot fetch prod")
+	e.writer.requireWrites(e.t)
 	e.types("imagebuild lab kill prod --yes; imagebuild lab status prod", "The lab is off.")
 	e.types("imagebuild audit prod --path secret/first --operation read 2>&1 || echo exit status $?",
-		"secret/data/first", "cannot be asked", "exit status 1")
+		"alice", "secret/data/first", "cannot be asked", "exit status 1")
 	e.pagesOutage("prod-1 is unreachable", "help power-cut")
+	e.followToEnd()
+	e.awaitService()
+	e.requireNoPage(noActiveNode)
+	e.writer.requireInLog(e.user, logged)
 }
 
 func (e *emergency) expireCertificates() {

@@ -35,9 +35,10 @@ func readSteps(t testing.TB, name string) []*docstest.Step {
 }
 
 var (
-	runBy      = regexp.MustCompile(`# (.+)`)
-	onlyLooks  = regexp.MustCompile(`^\s*imagebuild (status|node logs) `)
-	errorShown = regexp.MustCompile(`^\s*imagebuild: `)
+	runBy         = regexp.MustCompile(`# (.+)`)
+	onlyLooks     = regexp.MustCompile(`^\s*imagebuild (status|node logs) `)
+	asksForPeople = regexp.MustCompile(`^\s*imagebuild: the cluster is not complete until`)
+	errorShown    = regexp.MustCompile(`^\s*imagebuild: `)
 )
 
 // people returns who runs the commands, according to their comment.
@@ -92,7 +93,11 @@ func (e *emergency) followNext() {
 		var output string
 		s.RunWith(func(commands string) { output, err = e.confirmAndRun(commands) })
 		missing = docstest.Missing(output, s.Prints)
-		return len(missing) == 0 && (mayEndEitherWay || (err != nil) == mustFail)
+		endsAsShown := (err != nil) == mustFail
+		if slices.ContainsFunc(s.Prints, asksForPeople.MatchString) {
+			endsAsShown = asksForHolders(err)
+		}
+		return len(missing) == 0 && (mayEndEitherWay || endsAsShown)
 	})
 	if !done {
 		e.t.Fatalf("%s: the commands have ended with the error %v, and have not printed %q", s.Place, err, missing)

@@ -4,6 +4,7 @@ package story
 
 import (
 	"os"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -13,16 +14,18 @@ import (
 
 // end destroys the cluster, has an ordinary account bring it back from the shared folder, and then deletes the backups too.
 func (k *task) end() {
-	c := k.useBucket()
-	k.changeCredential(c)
-	backups := "find prod/backups/ " + c.path("store") + " -name '*.snap.age'"
+	places := []string{"prod/backups/"}
+	if k.company != nil {
+		places = append(places, k.company.path("store"))
+	}
+	backups := "find " + strings.Join(places, " ") + " -name '*.snap.age'"
 
 	// The application goes on, so that the last answers precede the end of the servers only just.
 	logged := k.writer.mark()
 	k.writer.requireAllKept(k.t)
 	k.alice.keys = "prod\n"
 	k.alice.follows("imagebuild destroy prod\n", "The cluster prod is destroyed.")
-	k.types(backups, "prod/backups/prod.", "store/backups/prod/")
+	k.types(backups, places...)
 	k.types("! "+upProd, "its backups were kept")
 	k.writer.requireInLog(k.user, logged)
 	k.searchDamagedLog()
@@ -32,6 +35,8 @@ func (k *task) end() {
 		k.writer.forgetUnsaved(k.t)
 		k.requireKeptData()
 		k.requireAllControls()
+		k.types("imagebuild lab cut prod --yes prod-3; imagebuild lab heal prod --yes; imagebuild lab poweroff prod --yes prod-3")
+		k.complete()
 		k.types("imagebuild destroy prod --yes --cluster prod")
 	})
 
@@ -40,12 +45,19 @@ func (k *task) end() {
 	if left := k.types(backups); left != "" {
 		k.t.Errorf("these backups are left:\n%s", left)
 	}
+	k.types("imagebuild up prod --dry-run || echo exit status $?", "prod-1", "exit status 2") // It would start an empty cluster.
 }
 
 // restore makes the real cluster from a backup, with as many shares as its seal needs.
 func (p *team) restore(backup string) {
 	restore := upProd + " --restore " + backup
-	p.types(restore + " --replace-machine prod-1,prod-2,prod-3 || test $? = 3")
+	_, err := p.run(restore + " --replace-machine prod-1,prod-2,prod-3")
+	if err == nil {
+		return
+	}
+	if !asksForHolders(err) {
+		p.t.Fatal(err)
+	}
 	p.types(asHolder("bob") + "imagebuild unseal prod --yes --node prod-1")
 	p.types(restore + " || test $? = 3")
 	p.complete()

@@ -3,9 +3,11 @@
 package story
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
@@ -47,10 +49,19 @@ var chapters = []chapter{
 
 	{"key-holders", planned("docs/operate/key-holders.md", (*task).keepKeys, noActiveNode)},
 	{"seals", planned("docs/operate/seals.md", (*task).changeSeal, noActiveNode)},
+	{"bucket", planned("docs/operate/machines.md", (*task).useBucket)},
 	{"lock-out", (*team).lockOut},
 }
 
-// TestStory takes one cluster from init through all chapters to its end, while an application writes. Among the slow tests,
+// inEveryRun are the chapters for which `make test` has time. The others run among the slow tests, or by name.
+var inEveryRun = []string{"lab", "keep", "backups", "disks", "upgrade", "power-cut", "node-down", "lost-share", "lock-out"}
+
+func (c chapter) isDue() bool {
+	areNamed := strings.Contains(flag.Lookup("test.run").Value.String(), "/")
+	return testsuite.Slow || areNamed || slices.Contains(inEveryRun, c.name)
+}
+
+// TestStory takes one cluster from init through the chapters to its end, while an application writes. Among the slow tests,
 // the cluster begins with the last release.
 func TestStory(t *testing.T) {
 	requireChapterForEachEmergency(t)
@@ -64,6 +75,9 @@ func TestStory(t *testing.T) {
 	prod.watch()
 
 	for _, c := range chapters {
+		if !c.isDue() {
+			continue
+		}
 		passed := t.Run(c.name, func(t *testing.T) {
 			p := prod.in(t)
 			c.play(p)

@@ -40,6 +40,11 @@ func (k *task) openTerminal(name string) *terminal {
 // waitsForPeople is the exit status with which up asks for key holders.
 const waitsForPeople = 3
 
+func asksForHolders(err error) bool {
+	exit, hasEnded := errors.AsType[*exec.ExitError](err)
+	return hasEnded && exit.ExitCode() == waitsForPeople
+}
+
 // follows runs the next step of the page that contains a text. It must succeed, and print further texts.
 func (m *terminal) follows(containing string, prints ...string) string {
 	m.task.t.Helper()

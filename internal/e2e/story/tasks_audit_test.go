@@ -11,12 +11,16 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// keepAuditLog has a job fetch the pieces. The chapter's search then requires each answer from before and after a rotation.
+// keepAuditLog has a job fetch the pieces. The chapter's search then requires each answer from before and after a rotation,
+// and those that only the replaced machine had.
 func (k *task) keepAuditLog() {
 	k.rotateAuditLog(k.writer, k.activeNode())
 	k.types("mkdir -p prod/keys/fetchers; ssh-keygen -q -t ed25519 -N '' -f job; cp job.pub prod/keys/fetchers; " + upProd)
 	k.types(`HOME="$PWD/job-home" imagebuild snapshot fetch prod --identity job`)
 	k.types(`! HOME="$PWD/job-home" imagebuild audit prod --identity job`)
+	k.writer.requireWrites(k.t)
+	k.types(upProd + " --replace-machine " + k.activeNode() + " || test $? = 3")
+	k.complete()
 }
 
 // rotateAuditLog has the active server write more than audit_rotate_size, and waits until it has begun a new file.

@@ -145,10 +145,12 @@ func (k *task) addAndRemoveMachine() {
 }
 
 // useBucket gives the nodes a second store. This computer reaches it through the proxy, which knows its name.
-func (k *task) useBucket() *company {
-	c := newCompanyWithStore(k.t)
+func (k *task) useBucket() {
+	c := newCompanyWithStore(k.lasting.t)
+	k.company = c
 	proxy := []string{"HTTPS_PROXY=http://" + onLoopback(c.proxyPort), "NO_PROXY=127.0.0.1"}
 	k.environment = slices.Concat(k.environment, proxy)
+	k.lasting.environment = k.environment
 	k.alice.Do("export " + strings.Join(proxy, " "))
 
 	k.types("printf vault | age -a -R prod/keys/directory.pub -o prod/keys/backup-access.age")
@@ -165,7 +167,7 @@ func (k *task) useBucket() *company {
 	}
 	$0`, network.HostName, c.storePort, must.Get(os.ReadFile(c.path("root.pem")))))
 	k.types(upProd)
-	return c
+	k.changeCredential(c)
 }
 
 func (k *task) changeCredential(c *company) {

@@ -41,6 +41,7 @@ type prod struct {
 	disks        string // the file system of the lab's state
 	prometheus   *promtest.Watcher
 	writer       *writer
+	company      *company // nil until the nodes have a bucket
 	hadRootToken bool
 }
 
@@ -147,7 +148,7 @@ func (p *team) generateRootToken() {
 }
 
 func (p *team) rekey() {
-	p.types("imagebuild rekey start prod --yes")
+	p.types(loginProd + `imagebuild rekey start --login "$STRONGROOM_BREAK_GLASS" --yes`)
 	for _, name := range []string{"alice", "bob", "alice"} { // Two approvals, of which the last is also the first of two proofs.
 		p.types(asHolder(name) + "imagebuild rekey approve prod --yes")
 	}

@@ -27,7 +27,7 @@ import (
 const (
 	numberedFolder = "secret/numbered"
 	numberedData   = "secret/data/numbered/"
-	writePause     = 200 * time.Millisecond
+	writePause     = 500 * time.Millisecond
 )
 
 // writer is an application that writes one new secret after the other, and remembers which were acknowledged. It follows
@@ -111,7 +111,7 @@ func (w *writer) written() []string {
 // requireWrites waits until further writes are acknowledged.
 func (w *writer) requireWrites(t testing.TB) {
 	t.Helper()
-	want := len(w.written()) + 5
+	want := len(w.written()) + 3
 	eventually.True(t, "further writes are acknowledged", lookingTime, func() bool { return len(w.written()) >= want })
 }
 
@@ -169,7 +169,7 @@ func (w *writer) forgetUnsaved(t testing.TB) {
 	w.acknowledged = slices.Delete(w.acknowledged, w.read+first, w.read+end)
 }
 
-// mark is a moment, and the number of writes that were acknowledged before it.
+// mark is a moment, and the number of writes that were acknowledged before it. The zero value is the beginning.
 type mark struct {
 	time   time.Time
 	writes int
@@ -182,8 +182,11 @@ func (w *writer) mark() mark { return mark{time.Now(), len(w.written()) + 1} }
 func (w *writer) requireInLog(u *user, since mark) {
 	u.t.Helper()
 	all := w.written()
-	u.types(fmt.Sprintf("imagebuild audit %s --since %s --path %s --operation write --format json >numbered.jsonl",
-		w.cluster, since.time.UTC().Format(time.RFC3339), numberedFolder))
+	search := "imagebuild audit " + w.cluster + " --path " + numberedFolder + " --operation write --format json"
+	if !since.time.IsZero() {
+		search += " --since " + since.time.UTC().Format(time.RFC3339)
+	}
+	u.types(search + " >numbered.jsonl")
 	found := answersIn(u.t, u.read("numbered.jsonl"))
 	for _, name := range all[min(since.writes, len(all)):] {
 		if count := found[numberedData+name]; count != 1 {

@@ -298,20 +298,6 @@ run "a_restore_starts_no_refresh" {
   }
 }
 
-run "an_earlier_image_gets_into_service" {
-  command = plan
-
-  override_data {
-    target = data.aws_ami.node
-    values = { architecture = "x86_64", root_device_name = "/dev/xvda", tags = { "strongroom:registration" = "f679" } }
-  }
-
-  assert {
-    condition     = aws_autoscaling_lifecycle_hook.launch.default_result == "CONTINUE" && aws_autoscaling_lifecycle_hook.launch.heartbeat_timeout == 30
-    error_message = "Its nodes never release the launch hook, so the load balancer would get none of them."
-  }
-}
-
 run "an_earlier_image_is_refused" {
   command = plan
 

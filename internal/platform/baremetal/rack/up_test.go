@@ -420,7 +420,7 @@ func TestStatusSaysWhatANodeLacks(t *testing.T) {
 	failing := &operator.Verification{Verdict: "fail", Stage: "run", Failing: []string{"swap-off"}}
 	for want, change := range map[string]func(*operator.NodeStatus){
 		"":                                func(*operator.NodeStatus) {},
-		"cannot apply its node.hcl: why":  func(n *operator.NodeStatus) { n.ConfigureError = "why" },
+		"cannot apply its node.hcl: why":  func(n *operator.NodeStatus) { n.ConfigureError, n.ConfigureMessage = "why", "why" },
 		`belongs to the cluster "other"`:  func(n *operator.NodeStatus) { n.Cluster = "other" },
 		"the gate is closed: swap-off":    func(n *operator.NodeStatus) { n.GateOpen, n.Gate = false, failing },
 		"key holders must unseal":         func(n *operator.NodeStatus) { n.Server.State = operator.ServerSealed },

@@ -1,1 +1,0 @@
-package validate_test
