@@ -273,3 +273,16 @@ func TestRetirementHidesNoLossOfAnUnrecordedSuccessor(t *testing.T) {
 		})
 	}
 }
+
+func TestFormerStandbyIsNoLossAfterAChangeOfItsAddress(t *testing.T) {
+	s := newAuditSite(t)
+	n := s.view().Nodes[0]
+	s.record(clusterdir.AuditStream{Standby: clusterdir.AuditStandby{Name: n.Name, NodeID: n.Status.NodeID}, Host: "earlier"})
+	s.live.Write(time.Now())
+	must.NoError(t, RecordAuditHeads(t.Context(), s.run, s.view()))
+
+	must.NoError(t, auditRecord{s.run}.Saved(n.Host(), s.view().Nodes[0].Status.Audit.Heads, s.copies))
+	if absences := absencesIn(s.run.Dir, must.Get(s.run.Dir.Record()), clusterdir.View{}); len(absences) > 0 {
+		t.Errorf("after the machine was saved and destroyed: %v", absences)
+	}
+}

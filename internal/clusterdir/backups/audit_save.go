@@ -69,6 +69,7 @@ func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View)
 		return auditfetch.Seal(ctx, n, false)
 	}
 	var news []clusterdir.AuditStream
+	var withStreams []clusterdir.Node
 	for i, sealed := range nodeclient.Each(ctx, clusterdir.Clients(nodes), seal) {
 		if sealed.Err != nil {
 			continue
@@ -81,12 +82,21 @@ func RecordAuditHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View)
 		if len(sealed.Result.Heads) == 0 {
 			stream.Standby = clusterdir.AuditStandby{Name: nodes[i].Name, NodeID: nodes[i].Status.NodeID}
 			news = append(news, stream)
+		} else {
+			withStreams = append(withStreams, nodes[i])
 		}
 	}
 	if len(news) == 0 {
 		return nil
 	}
-	return r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.Audit = record.Audit.With(news...) })
+	// Its streams take the place of a former standby's entry, which would keep the host of that time.
+	isFormerStandby := func(s clusterdir.AuditStream) bool {
+		return s.Head.IsZero() && slices.ContainsFunc(withStreams, func(n clusterdir.Node) bool { return holds(n, s) })
+	}
+	end := auditRecord{r}.end(clusterdir.AuditSaved)
+	return r.Dir.UpdateRecord(func(record *clusterdir.Record) {
+		record.Audit = record.Audit.WithEnd(end, isFormerStandby).With(news...)
+	})
 }
 
 // CopyAuditFromStores copies the pieces in the cluster's object stores to the copier's folder, and asks no node.
