@@ -17,3 +17,13 @@ func TestOldLeaseHasOneRevisionWithoutSettings(t *testing.T) {
 		t.Errorf("the history is %+v", h)
 	}
 }
+
+func TestOldRecipientsAreReadWhole(t *testing.T) {
+	surface.Stored(t, "40042b86/recipients.json", appliedRecipientsFormat, func(content []byte) ([]byte, error) {
+		value, err := appliedRecipientsFormat.Decode(content)
+		if err != nil {
+			return nil, err
+		}
+		return appliedRecipientsFormat.Encode(value, content)
+	})
+}

@@ -22,3 +22,9 @@ func TestOldRehearsalWithHoldersIsReadWhole(t *testing.T) {
 	archive := surface.Value[Rehearsal](t, sample).Archive
 	surface.Whole(t, sample, must.Get(ParseRehearsal(surface.Data(t, sample), archive)))
 }
+
+func TestOldManifestWithALineageIsReadWhole(t *testing.T) {
+	const sample = "40042b86/snapshot.json"
+	archive := surface.Value[Manifest](t, sample).Archive
+	surface.Whole(t, sample, must.Get(ParseManifest(surface.Data(t, sample), archive)))
+}
