@@ -28,6 +28,12 @@ func (inCloud) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: au
 
 func (inCloud) Credentials(context.Context, *clusterdir.Run) ([]string, error) { return nil, nil }
 
+type withoutStore struct{ inCloud }
+
+func (withoutStore) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
+	return nil, nil
+}
+
 // bucketOf serves a folder as the S3 bucket "backup".
 func bucketOf(t *testing.T, folder string) *httptest.Server {
 	files := http.StripPrefix("/backup", http.FileServer(http.Dir(folder)))
@@ -153,6 +159,10 @@ func TestUpRecordsANewMachineOnceAndEndsOnlyItsPredecessor(t *testing.T) {
 	earlier := clusterdir.AuditStream{Head: audittest.Start(t, site, "prod-1").Write(time.Now().Add(-time.Hour)), Host: "earlier"}
 	must.NoError(t, u.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Audit = clusterdir.AuditStreams{earlier} }))
 
+	if unsure := finishRun(); unsure[0].HasEnded() {
+		t.Errorf("the store may have a final piece, and cannot be listed, but the record has %+v", unsure)
+	}
+	u.Provider = withoutStore{}
 	first := finishRun()
 	if len(first) != 2 || first[0].End.How != clusterdir.AuditLost || first[1].HasEnded() {
 		t.Fatalf("the record has %+v", first)

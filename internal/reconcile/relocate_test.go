@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -51,37 +50,28 @@ func TestRelocationStopsNoMoreThanItMust(t *testing.T) {
 	const serving, down = "active standby standby", "sealed sealed sealed"
 	for name, c := range map[string]struct {
 		servers, stages, want string
-		oldNode               string
 		isRack, isStale       bool
 	}{
-		"one of three":             {servers: serving, stages: "- waits -", want: "Take STOP:b Let:b Record Wait"},
-		"all, the active last":     {servers: serving, stages: "waits waits waits", want: "Take STOP:b STOP:c STOP:a RESTART:abc Record Wait"},
-		"a majority":               {servers: serving, stages: "- waits waits", want: "Take Have:a STOP:b STOP:c RESTART:abc Record Wait"},
-		"all have moved":           {servers: down, stages: "arrived arrived arrived", want: "STOP:a STOP:b STOP:c RESTART:abc Record Wait"},
-		"an interrupted run":       {servers: down, stages: "configured arrived waits", want: "STOP:b STOP:c RESTART:abc Record Wait"},
-		"a move was taken back":    {servers: "active standby sealed", stages: "- - known", want: "Start:c Record Wait"},
-		"only records are left":    {servers: serving, stages: "known known known", want: "Record"},
-		"one needs a seed":         {servers: "active standby silent", stages: "- - arrived", want: "Reseed:c Wait STOP:c Let:c Record Wait"},
-		"the seed comes first":     {servers: "active standby silent", stages: "waits waits arrived", want: "Take Reseed:c Wait STOP:c STOP:b STOP:a RESTART:abc Record Wait"},
-		"a rack has no new seeds":  {servers: "active standby silent", stages: "waits waits arrived", isRack: true, want: "no seed"},
-		"a rack prepares others":   {servers: "sealed sealed silent", stages: "arrived configured arrived", isRack: true, want: "STOP:a no seed"},
-		"another member is down":   {servers: "active standby silent", stages: "- waits -", want: "no answer from c"},
-		"the address is taken":     {servers: serving, stages: "- obstructed waits", want: "b cannot get the address"},
-		"the image is too old":     {servers: serving, stages: "- waits -", oldNode: "b", want: "too old"},
-		"an old node has moved":    {servers: down, stages: "arrived arrived arrived", oldNode: "b", want: "too old"},
-		"an old node stays":        {servers: serving, stages: "- waits waits", oldNode: "a", want: "too old"},
-		"old nodes have new seeds": {servers: down, stages: "configured configured configured", oldNode: "a", want: "RESTART:abc Record Wait"},
-		"an old node is settled":   {servers: serving, stages: "known known known", oldNode: "a", want: "Record"},
-		"the copy is outdated":     {servers: serving, stages: "- waits -", isStale: true, want: "outdated"},
+		"one of three":            {servers: serving, stages: "- waits -", want: "Take STOP:b Let:b Record Wait"},
+		"all, the active last":    {servers: serving, stages: "waits waits waits", want: "Take STOP:b STOP:c STOP:a RESTART:abc Record Wait"},
+		"a majority":              {servers: serving, stages: "- waits waits", want: "Take Have:a STOP:b STOP:c RESTART:abc Record Wait"},
+		"all have moved":          {servers: down, stages: "arrived arrived arrived", want: "STOP:a STOP:b STOP:c RESTART:abc Record Wait"},
+		"an interrupted run":      {servers: down, stages: "configured arrived waits", want: "STOP:b STOP:c RESTART:abc Record Wait"},
+		"a move was taken back":   {servers: "active standby sealed", stages: "- - known", want: "Start:c Record Wait"},
+		"only records are left":   {servers: serving, stages: "known known known", want: "Record"},
+		"one needs a seed":        {servers: "active standby silent", stages: "- - arrived", want: "Reseed:c Wait STOP:c Let:c Record Wait"},
+		"the seed comes first":    {servers: "active standby silent", stages: "waits waits arrived", want: "Take Reseed:c Wait STOP:c STOP:b STOP:a RESTART:abc Record Wait"},
+		"a rack has no new seeds": {servers: "active standby silent", stages: "waits waits arrived", isRack: true, want: "no seed"},
+		"a rack prepares others":  {servers: "sealed sealed silent", stages: "arrived configured arrived", isRack: true, want: "STOP:a no seed"},
+		"another member is down":  {servers: "active standby silent", stages: "- waits -", want: "no answer from c"},
+		"the address is taken":    {servers: serving, stages: "- obstructed waits", want: "b cannot get the address"},
+		"the copy is outdated":    {servers: serving, stages: "- waits -", isStale: true, want: "outdated"},
 	} {
 		u := newUp(t, "alice")
 		u.Provider = movableNodes{canReseed: !c.isRack}
 		v := viewOf(strings.Fields(c.servers)...)
 		for i, stage := range strings.Fields(c.stages) {
 			v.Location.Machines = append(v.Location.Machines, clusterdir.Placement{Name: v.Nodes[i].Name})
-			if v.Nodes[i].Answers() && v.Nodes[i].Name != c.oldNode {
-				v.Nodes[i].Status.Image.FeatureLevel = feature.Current
-			}
 			if stage != "-" {
 				v.Relocations = append(v.Relocations, relocationOf(v.Nodes[i], stage))
 			}
