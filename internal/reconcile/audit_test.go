@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/testkit/audittest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -30,8 +31,8 @@ func (inCloud) Credentials(context.Context, *clusterdir.Run) ([]string, error) {
 
 type withoutStore struct{ inCloud }
 
-func (withoutStore) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
-	return nil, nil
+func (withoutStore) ForNewMachines(*clusterdir.Run) (*inventory.Inventory, error) {
+	return &inventory.Inventory{Machines: []inventory.Machine{{}}}, nil
 }
 
 // bucketOf serves a folder as the S3 bucket "backup".
