@@ -25,7 +25,7 @@ func (k *task) end() {
 	k.writer.requireAllKept(k.t)
 	k.alice.keys = "prod\n"
 	k.alice.follows("imagebuild destroy prod\n", "The cluster prod is destroyed.")
-	k.types(backups, places...)
+	beforeRestore := k.types(backups, places...)
 	k.types("! "+upProd, "its backups were kept")
 	k.writer.requireInLog(k.user, logged)
 	k.searchDamagedLog()
@@ -41,9 +41,11 @@ func (k *task) end() {
 	})
 
 	k.alice.keys = "prod\n"
-	k.alice.follows("--delete-backups")
-	if left := k.types(backups); left != "" {
-		k.t.Errorf("these backups are left:\n%s", left)
+	k.alice.follows("--delete-backups", "from before a restore") // Those backups stay.
+	for left := range strings.Lines(k.types(backups)) {
+		if !strings.Contains(beforeRestore, left) {
+			k.t.Errorf("this backup of the restored cluster is left: %s", left)
+		}
 	}
 	k.types("imagebuild up prod --dry-run || echo exit status $?", "prod-1", "exit status 2") // It would start an empty cluster.
 }
