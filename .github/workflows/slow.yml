@@ -108,6 +108,7 @@ jobs:
           echo "$VARIABLE=$program" >>"$GITHUB_ENV"
         env:
           VARIABLE: ${{ matrix.variable }}
+      - run: make test-slow AREA=containers
       - run: make test-slow AREA=story
       - uses: actions/upload-artifact@v4
         if: always()

@@ -87,13 +87,13 @@ func (a *Agent) saveAuditTrail(ctx context.Context, isRetired, hasJoined bool) e
 	if _, err := a.Outbox.Flush(ctx); err != nil {
 		return err
 	}
-	if isRetired && hasJoined { // Another node's piece would not have the cluster's lineage.
+	if isRetired && hasJoined { // A node that has never joined lacks the cluster's lineage, so its piece would never expire.
 		a.endAuditTrail(ctx)
 	}
 	return nil
 }
 
-// endAuditTrail holds no termination up, because the final piece contains no entries.
+// endAuditTrail only logs a failure, because the final piece contains no entries, and must not keep the machine running.
 func (a *Agent) endAuditTrail(ctx context.Context) {
 	if err := a.Outbox.End(ctx); err != nil {
 		a.Log.WarnContext(ctx, "cannot upload the final piece of the audit log, so status will report a possible loss", "error", err)

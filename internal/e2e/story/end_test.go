@@ -3,10 +3,12 @@
 package story
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/testkit/accounttest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
@@ -75,7 +77,7 @@ const (
 		chown -R 61234:61234 cgroup/ "$1"`
 	useAccount = `mount -t overlay -o ro,lowerdir=etc:/etc none /etc
 		echo $$ >cgroup/cgroup.procs
-		exec setpriv --reuid 61234 --regid 61234 --groups 4200 env -u STRONGROOM_CACHE "$@"`
+		exec setpriv --reuid 61234 --regid 61234 --groups %d env -u STRONGROOM_CACHE "$@"`
 )
 
 // asOrdinaryAccount hands over everything but the shared folder, which the account can use only as a member of its group.
@@ -83,7 +85,7 @@ const (
 func (p *team) asOrdinaryAccount(work func()) {
 	p.types(`set -- "` + p.disks + `"; ` + addAccount)
 	ofRoot := p.wrapper
-	p.wrapper = nstest.CommandLine(nstest.Mount, "sh", "-ec", useAccount, "sh")
+	p.wrapper = nstest.CommandLine(nstest.Mount, "sh", "-ec", fmt.Sprintf(useAccount, accounttest.Group), "sh")
 	defer func() {
 		p.wrapper = ofRoot
 		p.types("imagebuild lab kill prod --yes; chown -R 0 prod/ .config shared/prod.git")
