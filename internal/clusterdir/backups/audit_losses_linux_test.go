@@ -274,6 +274,22 @@ func TestRetirementHidesNoLossOfAnUnrecordedSuccessor(t *testing.T) {
 	}
 }
 
+func TestRetirementIsNotRecordedWhileAStoreCannotBeListed(t *testing.T) {
+	s := newAuditSite(t)
+	s.useBucket()
+	hourAgo := time.Now().Add(-time.Hour)
+	s.record(clusterdir.AuditStream{Head: s.gone.Write(hourAgo), Host: "other", Seen: hourAgo})
+	s.gone.Retire()
+	must.NoError(t, os.CopyFS(s.copies, os.DirFS(s.gone.Bucket)))
+	must.NoError(t, os.RemoveAll(s.gone.Bucket))
+	must.NoError(t, os.WriteFile(s.gone.Bucket, nil, 0o600))
+
+	news, err := retirements(t.Context(), s.run, must.Get(s.run.Dir.Record()), s.view())
+	if len(news) > 0 || err == nil {
+		t.Errorf("the bucket may have a successor's pieces, but the result is %+v, %v", news, err)
+	}
+}
+
 func TestFormerStandbyIsNoLossAfterAChangeOfItsAddress(t *testing.T) {
 	s := newAuditSite(t)
 	n := s.view().Nodes[0]

@@ -23,6 +23,9 @@ func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Recor
 	}
 	since := slices.MinFunc(open, func(a, b clusterdir.AuditStream) int { return a.Seen.Compare(b.Seen) }).Seen
 	heads, err := storedHeads(ctx, r, v, since)
+	if err != nil {
+		return nil, err
+	}
 	var news []clusterdir.AuditStream
 	for _, head := range heads {
 		if head.IsFinal() {
@@ -30,7 +33,7 @@ func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Recor
 		}
 	}
 	if len(news) == 0 {
-		return nil, err
+		return nil, nil
 	}
 	record.Audit = record.Audit.With(news...)
 	successors := unrecorded(heads, since, record, v)
@@ -38,7 +41,7 @@ func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Recor
 	if isAnyHidden && slices.ContainsFunc(successors, func(s clusterdir.AuditStream) bool { return !s.HasEnded() }) {
 		return nil, errors.New("a node that does not answer may have an unrecorded stream")
 	}
-	return append(news, successors...), err
+	return append(news, successors...), nil
 }
 
 // unrecorded returns the cluster's streams since a time that neither the record nor a node knows. The node's name stands for
@@ -73,21 +76,24 @@ func streamsOfGoneMachines(dir clusterdir.Directory, record clusterdir.Record, v
 	})
 }
 
-// storedHeads returns what it has found also with an error.
 func storedHeads(ctx context.Context, r *clusterdir.Run, v clusterdir.View, since time.Time) ([]audittrail.Piece, error) {
 	sources := auditfetch.Sources{All: []auditfetch.Source{localAudit(r)}}
-	errs := []error{addAuditStores(ctx, r, v, &sources)}
+	if err := addAuditStores(ctx, r, v, &sources); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, 3*listTime)
 	defer cancel()
 	var chains audittrail.Chains
 	for _, source := range sources.All {
 		pieces, err := auditfetch.ListSince(ctx, source, since)
-		errs = append(errs, err)
+		if err != nil {
+			return nil, err
+		}
 		for _, listed := range pieces {
 			chains.Add(listed.Piece)
 		}
 	}
-	return chains.Heads(), errors.Join(errs...)
+	return chains.Heads(), nil
 }
 
 // endedBy returns the streams of the machine that has written a final piece. A run records all streams of a machine with one
