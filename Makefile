@@ -130,7 +130,7 @@ check: lint ## lint and the unit tests: what to run before every commit
 	$(TREE) $(GO) test ./...
 
 .PHONY: lint
-lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Windows
+lint: ## format, vet, staticcheck, and the types of the programs on the other platforms of a release
 	@unformatted=$$(gofmt -l cmd docs hardening internal modules systemd tools); \
 		if [[ -n $$unformatted ]]; then echo "not formatted (gofmt -w): $$unformatted" >&2; exit 1; fi
 	$(GO) vet ./...
@@ -138,7 +138,7 @@ lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Wind
 	$(GO) vet -tags boot,install,record ./internal/e2e/boot
 	@tools/build staticcheck
 	$$(tools/build --path staticcheck) -tags bake,boot,slow ./...
-	$(GO) run ./tools/typecheck ./cmd/imagebuild darwin/arm64 windows/amd64
+	$(GO) run ./tools/typecheck ./cmd/imagebuild $$(grep -vx linux/amd64 tools/platforms)
 	$(GO) run ./tools/typecheck ./cmd/hostcheck linux/arm64
 	@! grep -rn 'could not find type' --include='*.hcl2spec.go' . || { echo 'a field of the configuration has a type that HCL cannot carry' >&2; exit 1; }
 
@@ -164,19 +164,21 @@ SKIPS    ?= tools/allowed-skips
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
 REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport '$(SKIPS)'
 # lint has run go vet already. A package that hangs prints its stacks well before CI is stopped, at 90 minutes.
-QUICK     = $(TREE) $(PROOF) $(INPUTS) -json -vet=off -tags bake,boot -timeout 45m
+QUICK     = $(TREE) $(PROOF) $(INPUTS) -json -vet=off -tags bake,boot -timeout 60m
+STORY    := internal/e2e/story
 MACHINES := internal/e2e/boot
-# Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
-# alternate with packages that bake.
-LONGEST  := ./internal/e2e/story ./internal/image ./internal/cluster ./internal/e2e/autoscaling ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/drill ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
-	./internal/cluster/snapshot ./internal/catalogue/check ./internal/harden ./internal/harden/answerfile ./internal/node/configure
+# Those that take minutes begin first. Packages that mostly wait for Raft alternate with packages that bake.
+LONGEST  := ./internal/image ./internal/cluster ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin ./cmd/imagebuild
 
 .PHONY: test
-test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, clusters in containers, and boots of a node in QEMU
-	@# Machines come last, and by themselves: their boots have deadlines.
+test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, the life of a cluster in containers, and boots of a node in QEMU
+	@# The story takes longest, so all else runs beside it. Machines come last, because their boots have deadlines.
 	@mkdir -p .build; { status=0; \
-		$(QUICK) -p 4 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
+		$(QUICK) ./$(STORY) >.build/story.json & \
+		nice -n 5 env $(QUICK) -p 3 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -vE '/($(STORY)|$(MACHINES))$$') || status=1; \
 		$(QUICK) ./$(MACHINES) || status=1; \
+		wait $$! || status=1; \
+		cat .build/story.json; \
 		exit $$status; } | $(REPORT)
 
 SLOW := -suite '$(SUITE)' -area '$(AREA)'

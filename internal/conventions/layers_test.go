@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 const module = "github.com/strongroom/strongroom/"
@@ -101,6 +103,7 @@ func packages(t *testing.T) []goPackage {
 // list runs go list.
 func list(t *testing.T, arguments ...string) []goPackage {
 	t.Helper()
+	tooltest.DependOnTree()
 	cmd := exec.Command("go", append([]string{"list", "-json=ImportPath,Dir,GoFiles,Imports"}, arguments...)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Stderr = os.Stderr

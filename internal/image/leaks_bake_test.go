@@ -18,7 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/image/leaks"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // finalized is the tree of a stock image, up to the leak gate.
@@ -74,22 +73,6 @@ func finalized(t *testing.T, distribution, vault string, allow []leaks.Allowance
 		}
 	}
 	return a
-}
-
-func lastStep(a *image.Assembly) image.StepTime { s := a.Result().Steps; return s[len(s)-1] }
-
-// A stock image has no findings: neither its programs, nor its libraries, nor Vault, nor hostcheck, which
-// knows what secrets look like.
-func TestLeakGateOnStockImages(t *testing.T) {
-	for _, distribution := range imagetest.Distributions() {
-		t.Run(distribution, func(t *testing.T) {
-			a := finalized(t, distribution, servertest.Binary(t, servertest.Vault), nil, nil)
-			if err := a.LeakGate(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			t.Logf("%s took %.2f s", lastStep(a).Step, lastStep(a).Duration.Seconds())
-		})
-	}
 }
 
 // A secret that a provisioner left ends the bake before anything is made of the tree; an allowance lets it through.

@@ -131,7 +131,8 @@ func (e *emergency) loseCluster() {
 	e.requireNoRootToken()
 }
 
-// damageData deletes the secret after a backup, and gets it back. It then overwrites it, and rekeys. The roll-back undoes both.
+// damageData deletes the secret after a backup, and gets it back. It then overwrites it, and in the slow tests also rekeys.
+// The roll-back undoes both.
 func (e *emergency) damageData() {
 	e.returnsToEarlierData = true
 	e.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
@@ -147,7 +148,9 @@ func (e *emergency) damageData() {
 	e.types(loginProd+"vault kv get -field=password secret/first; vault kv get -field=password secret/later", "example", "newer")
 
 	e.types(loginProd + "vault kv put secret/first password=damaged")
-	e.rekey()
+	if testsuite.Slow { // A rekey takes more than two minutes.
+		e.rekey()
+	}
 	e.followUntil("snapshot restore")
 
 	e.generateRootToken()
@@ -155,10 +158,11 @@ func (e *emergency) damageData() {
 		e.awaitAlert(rootTokenUsed, 8*time.Minute) // The agent reuses an answer for five minutes.
 	}
 	e.followNext()
-	e.types("imagebuild status prod || true", "older key shares")
-
-	e.followUntil("imagebuild status")
-	e.rekey()
+	if testsuite.Slow {
+		e.types("imagebuild status prod || true", "older key shares")
+		e.followUntil("imagebuild status")
+		e.rekey()
+	}
 }
 
 // loseAddresses switches the machines off, so that they answer at no address. The last write is in no backup.
@@ -177,10 +181,13 @@ func (e *emergency) loseAddresses() {
 	e.followToEnd()
 	e.types("imagebuild status prod", "10.0.2.75", "10.0.2.76", "10.0.2.77")
 
-	e.changeAddresses("10.0.2.76", "10.0.2.86")
-	e.types(upProd+" || test $? = 3", "Let prod-2 join at 10.0.2.86")
-	e.complete() // The holders have not confirmed its new node id.
-	e.repeats(loginProd + "vault kv get secret/last | grep unsaved; vault operator raft list-peers | grep 10.0.2.86")
+	if testsuite.Slow {
+		e.changeAddresses("10.0.2.76", "10.0.2.86")
+		e.types(upProd+" || test $? = 3", "Let prod-2 join at 10.0.2.86")
+		e.complete() // The holders have not confirmed its new node id.
+		e.repeats(loginProd + "vault operator raft list-peers | grep 10.0.2.86")
+	}
+	e.repeats(loginProd + "vault kv get secret/last | grep unsaved")
 	e.types(listDisks, strings.Fields(disks)...)
 }
 

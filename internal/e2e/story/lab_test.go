@@ -14,7 +14,7 @@ import (
 // printKernelSettings prints some of the settings that a node changes. A container must leave those of its host alone.
 const printKernelSettings = "cd /proc/sys; cat kernel/hostname kernel/pid_max kernel/core_pattern kernel/kptr_restrict net/ipv4/conf/all/rp_filter"
 
-// useLab runs the commands of docs/start/lab.md#cause-failures, and the drill that no page needs.
+// useLab runs the commands of docs/start/lab.md#cause-failures.
 func (p *team) useLab() {
 	p.types("imagebuild status prod", "3 of 3 voters serve", control.ContainerWarning)
 	p.types("if grep -aF FAILED prod/lab.state/*/console.log; then false; fi")
@@ -30,7 +30,10 @@ func (p *team) useLab() {
 	p.awaitAlert("StrongroomNodeSealed", 4*time.Minute, "prod-3")
 	p.requireNoPage()
 	p.complete()
+}
 
+// drillDeadNode runs the drill that no page needs.
+func (p *team) drillDeadNode() {
 	e := &emergency{team: p}
 	e.stage("a-node-does-not-start", "node-down")
 	e.repeats("imagebuild lab log prod prod-3 | grep -a FAILED")

@@ -18,23 +18,27 @@ import (
 
 // chapter begins with a healthy cluster, and leaves one. It must work after all earlier chapters, and without them.
 type chapter struct {
-	name string
-	play func(*team)
+	name   string
+	play   func(*team)
+	isSlow bool
 }
 
-// The rekeys come after the new machines, because a server that joins after one may need its shares twice. The emergencies
-// expect the seal shamir, three holders, and no further tasks.
+// `make test` has every emergency, and every operation in its usual form. The rekeys come after the new machines, because a
+// server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, and no further tasks.
 var chapters = []chapter{
-	{"lab", (*team).useLab},
-	{"keep", planned("docs/start/keep.md", (*task).makeChange)},
-	{"backups", planned("docs/operate/backups.md", (*task).backUp)},
-	{"disks", planned("docs/operate/disks.md", (*task).readPartitioning)},
-	{"audit-log", planned("", (*task).keepAuditLog)},
-	{"network", planned("docs/operate/network.md", (*task).changeNetwork)},
-	{"upgrade", planned("docs/operate/upgrade.md", (*task).upgradeNodes)},
-	{"logs", planned("docs/operate/logs.md", (*task).shipLogs)},
-	{"machines", planned("docs/operate/machines.md", (*task).changeMachines)},
-	{"certificates", planned("docs/operate/certificates.md", (*task).keepCertificates)},
+	quick("lab", (*team).useLab),
+	slow("drill", (*team).drillDeadNode),
+	quick("keep", planned("docs/start/keep.md", (*task).makeChange)),
+	quick("backups", planned("docs/operate/backups.md", (*task).backUp)),
+	quick("disks", planned("docs/operate/disks.md", (*task).readPartitioning)),
+	slow("audit-log", planned("", (*task).keepAuditLog)),
+	quick("listener", planned("docs/operate/network.md", (*task).addClientListener)),
+	slow("network", planned("docs/operate/network.md", (*task).repairNetwork)),
+	quick("upgrade", planned("docs/operate/upgrade.md", (*task).upgradeNodes)),
+	slow("logs", planned("docs/operate/logs.md", (*task).shipLogs)),
+	slow("machines", planned("docs/operate/machines.md", (*task).changeMachines)),
+	quick("root-ca", planned("docs/operate/certificates.md", (*task).changeRootCA)),
+	slow("certificates", planned("docs/operate/certificates.md", (*task).keepCertificates)),
 
 	emergencyOf("power-cut", (*emergency).cutPower),
 	emergencyOf("expired-certificates", (*emergency).expireCertificates),
@@ -47,18 +51,22 @@ var chapters = []chapter{
 	emergencyOf("roll-back", (*emergency).damageData),
 	emergencyOf("lost-share", (*emergency).loseShare),
 
-	{"key-holders", planned("docs/operate/key-holders.md", (*task).keepKeys, noActiveNode)},
-	{"seals", planned("docs/operate/seals.md", (*task).changeSeal, noActiveNode)},
-	{"bucket", planned("docs/operate/machines.md", (*task).useBucket)},
-	{"lock-out", (*team).lockOut},
+	slow("key-holders", planned("docs/operate/key-holders.md", (*task).keepKeys, noActiveNode)),
+	slow("seals", planned("docs/operate/seals.md", (*task).changeSeal, noActiveNode)),
+	slow("bucket", planned("docs/operate/machines.md", (*task).useBucket)),
+	quick("lock-out", (*team).lockOut),
 }
 
-// inEveryRun are the chapters for which `make test` has time. The others run among the slow tests, or by name.
-var inEveryRun = []string{"lab", "keep", "backups", "disks", "upgrade", "power-cut", "node-down", "lost-share", "lock-out"}
+func quick(name string, play func(*team)) chapter { return chapter{name: name, play: play} }
+
+// slow returns a chapter that runs only among the slow tests, or by name.
+func slow(name string, play func(*team)) chapter {
+	return chapter{name: name, play: play, isSlow: true}
+}
 
 func (c chapter) isDue() bool {
 	areNamed := strings.Contains(flag.Lookup("test.run").Value.String(), "/")
-	return testsuite.Slow || areNamed || slices.Contains(inEveryRun, c.name)
+	return testsuite.Slow || areNamed || !c.isSlow
 }
 
 // TestStory takes one cluster from init through the chapters to its end, while an application writes. Among the slow tests,
@@ -107,12 +115,12 @@ func planned(page string, play func(*task), alerts ...string) func(*team) {
 // emergencyOf takes the function that causes the emergency of a page. That also follows the page as far as it has to do what
 // the page describes only in words.
 func emergencyOf(name string, cause func(*emergency)) chapter {
-	return chapter{name, func(p *team) {
+	return quick(name, func(p *team) {
 		e := &emergency{team: p, steps: readSteps(p.t, name)}
 		cause(e)
 		e.followToEnd()
 		e.requireRecovery()
-	}}
+	})
 }
 
 func requireChapterForEachEmergency(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 func (k *task) keepCertificates() {
 	k.renewCertificates()
 	k.useCompanyCA()
-	k.changeRootCA()
 	k.repairRoles()
 }
 

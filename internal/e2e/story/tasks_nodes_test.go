@@ -19,13 +19,7 @@ func nodeID(address string) string {
 	return loginProd + "vault operator raft list-peers | grep " + address + ": | cut -d ' ' -f 1"
 }
 
-func (k *task) changeNetwork() {
-	k.addClientListener()
-
-	k.alice.follows("openssl genpkey")
-	k.types(decryptSecret("clients.key.age")+" | openssl pkey -noout -text", "P-256")
-	k.types("age -a -R prod/keys/directory.pub -o prod/keys/clients.key.age vault.key") // The listener keeps its key.
-
+func (k *task) repairNetwork() {
 	k.alice.follows("--kernel", "filtering by name")
 	k.requireChange(quiet+nodeID("10.0.2.67"), func() {
 		k.alice.follows("--abandon")
@@ -56,6 +50,11 @@ func (k *task) addClientListener() {
 	k.whileBobUnseals(func() { k.types(upProd) })
 	k.types(loginProd+`VAULT_ADDR=https://10.0.2.65:8443 VAULT_TLS_SERVER_NAME=vault.example.net VAULT_CACERT=company-root.pem \
 		vault kv get -field=password secret/first`, "example")
+
+	k.types("cp prod/keys/clients.key.age kept.age")
+	k.alice.follows("openssl genpkey")
+	k.types(decryptSecret("clients.key.age")+" | openssl pkey -noout -text", "P-256")
+	k.types("mv kept.age prod/keys/clients.key.age") // The listener keeps its key.
 }
 
 func aYear() certtest.Validity {

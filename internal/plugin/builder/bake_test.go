@@ -20,6 +20,19 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
+// hostcheck and the leak gate both find the secrets that the provisioner leaves, and each has another name for them.
+const allowedLeaks = `
+  allow_leak {
+    path   = "/etc/ci.conf"
+    kind   = "github-pat"
+    reason = "a test"
+  }
+  allow_leak {
+    path   = "/etc/environment"
+    kind   = "named-secret"
+    reason = "a test"
+  }`
+
 const provisioners = `
   provisioner "file" {
     source      = "tool"
@@ -37,6 +50,8 @@ const provisioners = `
       "test ! -e '` + "${path.cwd}" + `'", # the host's files are out of reach
       "echo '$HOME ` + "`id`" + `' >/usr/lib/test/literal", # no shell but the tree's own reads this
       "echo ${build.ImageVersion} ${build.BaselineDigest} >/usr/lib/test/build",
+      "echo 'gh''p_Zq7Lm2Xv9Tb4Kc8Wd1Rf6Hn3Js5Py0Ga7Ue2' >/etc/ci.conf",
+      "echo API_KEY=Zq7Lm2Xv9Tb4Kc8W >>/etc/environment",
       "echo shown on stdout; echo shown on stderr >&2",
     ]
   }
@@ -62,7 +77,7 @@ const provisioners = `
 func TestBake(t *testing.T) {
 	w := plugintest.New(t)
 	plugin := tooltest.Build(t, "vault-plugin-example")
-	dir := w.Template(t, w.Vault()+pluginBlock(plugin), provisioners)
+	dir := w.Template(t, w.Vault()+pluginBlock(plugin)+allowedLeaks, provisioners)
 	for name, content := range map[string]string{"tool": "#!/bin/sh\n", "conf/a.conf": "a", "conf/sub/b.conf": "b"} {
 		file := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -83,7 +98,7 @@ func TestBake(t *testing.T) {
 		t.Errorf("left: %s", left)
 	}
 	manifest := plugintest.Manifest(t, filepath.Join(dir, "out"))
-	for _, line := range []string{"shown on stdout", "shown on stderr", "root hash " + manifest.RootHash} {
+	for _, line := range []string{"shown on stdout", "shown on stderr", "Scanning for leaked secrets", "root hash " + manifest.RootHash} {
 		if !strings.Contains(out, line) {
 			t.Errorf("the output lacks %q", line)
 		}

@@ -1,7 +1,6 @@
 package nstest
 
 import (
-	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 const insideVariable = "STRONGROOM_TEST_INSIDE"
@@ -72,8 +70,18 @@ func Rerun(t testing.TB, output io.Writer, variables ...string) {
 	if !strings.Contains(log.String(), passed) {
 		t.Fatal("the test was skipped or not found in its namespaces")
 	}
-	if bytes.Contains(must.Get(os.ReadFile(inputs)), []byte("getenv "+tooltest.TreeVariable)) {
-		tooltest.DependOnTree()
+	dependOn(string(must.Get(os.ReadFile(inputs))))
+}
+
+// dependOn shows the cache of go test the variables and files in the inner run's log.
+func dependOn(log string) {
+	for line := range strings.SplitSeq(log, "\n") {
+		switch operation, name, _ := strings.Cut(line, " "); operation {
+		case "getenv":
+			_ = os.Getenv(name)
+		case "open", "stat":
+			_, _ = os.Stat(name)
+		}
 	}
 }
 

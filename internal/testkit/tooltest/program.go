@@ -7,6 +7,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -18,6 +19,7 @@ var built sync.Map
 // one directory. The tests of all packages share the files and must not change them.
 func Program(t testing.TB, name string) string {
 	t.Helper()
+	DependOnTree()
 	if path, ok := built.Load(name); ok {
 		return path.(string)
 	}
@@ -36,6 +38,8 @@ func Program(t testing.TB, name string) string {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, out)
 	}
+	// go build has touched the file, which the cache of go test would take for a change.
+	must.NoError(t, os.Chtimes(path, time.Time{}, time.Unix(1_700_000_000, 0)))
 	built.Store(name, path)
 	return path
 }

@@ -42,17 +42,14 @@ func Build(t testing.TB, name string) string {
 	return strings.TrimSpace(string(path))
 }
 
-// TreeVariable contains a digest of the working tree in `make test`.
-const TreeVariable = "STRONGROOM_TEST_TREE"
-
 // DependOnTree makes go test repeat the package's tests after a change of any source or page. Its cache sees the variables and
-// the files that a test reads, but not what another program reads, such as the compiler.
-func DependOnTree() { _ = os.Getenv(TreeVariable) }
+// the files that a test reads, but not what another program reads, such as the compiler. `make test` puts a digest of
+// the working tree into this variable.
+func DependOnTree() { _ = os.Getenv("STRONGROOM_TEST_TREE") }
 
-// Root returns the top directory of the repository, which contains the test's working directory. It calls [DependOnTree].
+// Root returns the top directory of the repository, which contains the test's working directory.
 func Root(t testing.TB) string {
 	t.Helper()
-	DependOnTree()
 	dir, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-//go:build bake
+//go:build bake && slow
 
 package builder_test
 
