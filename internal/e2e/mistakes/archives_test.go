@@ -29,7 +29,7 @@ import (
 
 // Each seed is a series of backups on changing nodes, with a mishap before or during each fetch.
 func TestMistakesWithArchives(t *testing.T) {
-	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-12") {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-3", "1-12")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			a := newArchives(t, rand.New(rand.NewPCG(seed, 6)))
 			for range 4 {

@@ -22,7 +22,7 @@ import (
 
 // Each seed is a series of right and wrong operations on the certificate of one node, some of which lose their power.
 func TestMistakesWithCertificates(t *testing.T) {
-	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-20") {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-3", "1-20")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 53))
 			n := newEnrollee(t)

@@ -33,7 +33,7 @@ import (
 
 // Each seed is a series of right and wrong changes of one node's credentials, some of which lose their power.
 func TestMistakesWithCredentials(t *testing.T) {
-	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-10") {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-2", "1-10")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			n := newReloaded(t, rand.New(rand.NewPCG(seed, 5)))
 			for range 10 {

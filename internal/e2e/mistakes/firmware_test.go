@@ -15,7 +15,7 @@ import (
 // Each seed is a series of commands and changes in any order. The status must say truly whether the data will open after
 // a change of db, and the recovery key must always bring the node back.
 func TestMistakesWithFirmware(t *testing.T) {
-	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-20") {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-5", "1-20")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			m := rebindtest.New(t, inMemory(t), &rebindtest.Model{})

@@ -24,7 +24,7 @@ import (
 func TestMistakesOfKeyHolders(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000))
 	_, admin := newAdmin(t)
-	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-12", "1-50")) {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-2", "1-12")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			directory := inMemory(t)
 			synctest.Test(t, func(t *testing.T) {

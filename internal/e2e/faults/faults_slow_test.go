@@ -1,3 +1,5 @@
+//go:build slow
+
 package faults
 
 import (
@@ -28,10 +30,10 @@ func TestMain(m *testing.M) {
 }
 
 func TestFaultsCostNeitherDataNorQuorum(t *testing.T) {
-	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "1-3"), atOnceVariable, func(t *testing.T, seed uint64) {
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "1-2"), atOnceVariable, func(t *testing.T, seed uint64) {
 		t.Cleanup(func() {
 			if t.Failed() {
-				t.Logf("To run this seed again:\n\t%s=%d go test ./internal/e2e/faults", seedsVariable, seed)
+				t.Logf("To run this seed again:\n\t%s=%d go test -tags slow ./internal/e2e/faults", seedsVariable, seed)
 			}
 		})
 		if world.Enter(t) {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package mistakes
 
 import (
@@ -28,9 +30,30 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
+
+const (
+	// atOnceVariable is the number of seeds that run in containers at the same time.
+	atOnceVariable = "STRONGROOM_MISTAKES_AT_ONCE"
+	// containerSeeds have an expired certificate, and an interrupted recovery at new addresses.
+	containerSeeds = "18,49"
+)
+
+func TestMistakesInContainers(t *testing.T) {
+	programs := world.Build(t, "hostcheck")
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, containerSeeds), atOnceVariable, func(t *testing.T, seed uint64) {
+		if !world.Enter(t) {
+			return
+		}
+		told := draw(seed)
+		place := newContainers(t, told, programs)
+		err := play(t, place, told)
+		place.Summary(fmt.Sprintf("%s with %s, in a cluster that %s; its error: %.200v", told.Verb, told.Mistake, told.History, err))
+	})
+}
 
 const nodeConfig = `api_addr     = "https://{{ GetInterfaceIP \"eth0\" }}:8200"
 cluster_addr = "https://{{ GetInterfaceIP \"eth0\" }}:8201"
