@@ -11,9 +11,11 @@ type event struct {
 	happen func(*story) bool
 }
 
-// The events of one group never coincide, so that the team loses at most one share and one machine at a time.
+// The events of one group never coincide, so that the team loses at most one share and one machine at a time. Each can
+// happen after those before it.
 var (
 	ofPeople = []event{
+		{1, (*story).thresholdChanges},
 		{3, (*story).holderJoins},
 		{2, (*story).adminJoins},
 		{2, (*story).holderLeaves},
@@ -22,14 +24,13 @@ var (
 		{1, (*story).adminLosesKey},
 		{2, (*story).holderLosesKeyUnnoticed},
 		{3, (*story).somebodyChangesKey},
-		{1, (*story).thresholdChanges},
 	}
 	ofMachines = []event{
 		{2, (*story).machinesCome},
-		{2, (*story).machineGoes},
 		{3, (*story).machineDies},
 		{1, (*story).machineLosesPower},
 		{2, (*story).powerFails},
+		{2, (*story).machineGoes},
 	}
 	ofFiles = []event{
 		{2, (*story).settingIsEdited},

@@ -3,13 +3,14 @@
 package twoyears
 
 import (
-	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,21 +31,31 @@ import (
 )
 
 const (
-	// programsVariable names a folder with the imagebuild and the hostcheck of another commit.
-	programsVariable = "STRONGROOM_YEARS_PROGRAMS"
-	// dirVariable names a folder that keeps the image and the stories. A later run skips the seeds that have passed there.
-	dirVariable    = "STRONGROOM_YEARS_DIR"
 	atOnceVariable = "STRONGROOM_YEARS_AT_ONCE"
-
 	// commandTime ends a command that hangs.
 	commandTime = 30 * time.Minute
 )
 
-func TestTwoYearsInTheLab(t *testing.T) {
+// usualAbsences have the real servers renew their certificates for a year, and come back when everything has expired.
+var usualAbsences = []string{"13-months-running", "11-years-off"}
+
+// TestYearsInTheLab shows that the real programs behave as the model does. The other absences run only by name.
+func TestYearsInTheLab(t *testing.T) {
 	w := newWorkshop(t)
-	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "41-50"), atOnceVariable, func(t *testing.T, seed uint64) {
-		w.tell(t, fmt.Sprint("seed-", seed), seed, (*story).play)
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, fmt.Sprint(seedWithAllServices)), atOnceVariable, func(t *testing.T, seed uint64) {
+		w.newStory(t, fmt.Sprint("seed-", seed), seed).play(w.path("template"))
 	})
+	areNamed := strings.Contains(flag.Lookup("test.run").Value.String(), "/")
+	for _, a := range absences {
+		if !areNamed && !slices.Contains(usualAbsences, a.name) {
+			continue
+		}
+		t.Run(a.name, func(t *testing.T) {
+			s := w.newStory(t, a.name, 0)
+			a.play(s, s.withShortLivedCAs(w.path("template")))
+			s.site.(containerLab).requireServerOnTheClock(s.onDuty.computer)
+		})
+	}
 }
 
 // workshop is the folder with the programs, the image and the stories.
@@ -54,25 +65,10 @@ func (w workshop) path(name string) string { return filepath.Join(string(w), nam
 
 func newWorkshop(t *testing.T) workshop {
 	nstest.NeedRoot(t)
-	w := workshop(cmp.Or(os.Getenv(dirVariable), t.TempDir()))
+	w := workshop(t.TempDir())
 	w.installPrograms(t)
-	if _, err := os.Stat(w.path("template")); err != nil {
-		w.newStory(t, "bake", 0).makeTemplate(w.path("template"))
-	}
+	w.newStory(t, "bake", 0).makeTemplate(w.path("template"))
 	return w
-}
-
-func (w workshop) tell(t *testing.T, name string, seed uint64, play func(s *story, template string)) {
-	passed := w.path(name + ".passed")
-	if _, err := os.Stat(passed); err == nil {
-		t.Log("The story has passed in an earlier run.")
-		return
-	}
-	s := w.newStory(t, name, seed)
-	play(s, w.path("template"))
-	if !t.Failed() {
-		must.NoError(t, os.WriteFile(passed, []byte(strings.Join(s.outline, "\n")+"\n"), 0o644))
-	}
 }
 
 // sharedBakeScript is Packer, except that it copies the template's image instead of baking it again on each fresh clone.
@@ -91,7 +87,6 @@ done
 exec %s "$@"
 `
 
-// installPrograms keeps those of an earlier run, because its image contains their hostcheck.
 func (w workshop) installPrograms(t *testing.T) {
 	must.NoError(t, os.MkdirAll(w.path("bin"), 0o755))
 	hosts := fmt.Appendf(must.Get(os.ReadFile("/etc/hosts")), "\n127.0.0.1 %s\n", network.HostName)
@@ -103,9 +98,7 @@ func (w workshop) installPrograms(t *testing.T) {
 	}
 	must.NoError(t, atomicfile.WriteFile(w.path("bin/packer"), fmt.Appendf(nil, sharedBakeScript, strings.Join(packer, " ")), 0o755))
 	for _, name := range []string{"imagebuild", "hostcheck", "vault"} {
-		if _, err := os.Stat(w.path("bin/" + name)); err != nil {
-			clocktest.Copy(t, findProgram(t, name), w.path("bin/"+name))
-		}
+		clocktest.Copy(t, findProgram(t, name), w.path("bin/"+name))
 	}
 }
 
@@ -117,8 +110,6 @@ func findProgram(t *testing.T, name string) string {
 		return packer
 	case name == "packer":
 		return plugintest.Tool(t, name)
-	case os.Getenv(programsVariable) != "":
-		return filepath.Join(os.Getenv(programsVariable), name)
 	}
 	return tooltest.Program(t, name)
 }
@@ -133,18 +124,10 @@ type containerLab struct {
 	hasBucket bool
 }
 
-// newStory leaves the files of a story that fails.
 func (w workshop) newStory(t *testing.T, name string, seed uint64) *story {
 	dir := w.path(name)
 	l := containerLab{t, w, hypervisor.Lab(filepath.Join(dir, "lab.state")), clocktest.New(t), hasBucket(seed)}
-	must.NoError(t, l.machines.Stop(t.Context())) // An earlier run may have been killed.
-	must.NoError(t, os.RemoveAll(dir))
-	t.Cleanup(func() {
-		must.NoError(t, l.machines.Stop(context.Background()))
-		if !t.Failed() {
-			must.NoError(t, os.RemoveAll(dir))
-		}
-	})
+	t.Cleanup(func() { must.NoError(t, l.machines.Stop(context.Background())) })
 	s := newStory(t, l, newBucket(t, seed), dir, seed)
 	s.holdersStandBy = true
 	return s

@@ -7,7 +7,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -15,22 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
-
-func TestTimePassesInTheLab(t *testing.T) {
-	w := newWorkshop(t)
-	for _, a := range absences {
-		t.Run(a.name, func(t *testing.T) {
-			w.tell(t, a.name, 0, func(s *story, template string) {
-				a.play(s, s.withShortLivedCAs(template))
-				s.site.(containerLab).requireServerOnTheClock(s.onDuty.computer)
-			})
-		})
-	}
-}
-
-func TestFormerHoldersInTheLab(t *testing.T) {
-	newWorkshop(t).tell(t, "former-holders", 0, (*story).requireFormerHoldersToUnseal)
-}
 
 // requireServerOnTheClock reads the date of a new token.
 func (l containerLab) requireServerOnTheClock(c *computer) {

@@ -9,7 +9,10 @@ import (
 )
 
 // The seeds above plainSeeds have a bucket and accidents, and a third of them have a key service.
-const plainSeeds = 40
+const (
+	plainSeeds          = 40
+	seedWithAllServices = 42
+)
 
 func hasBucket(seed uint64) bool     { return seed > plainSeeds }
 func hasKeyService(seed uint64) bool { return hasBucket(seed) && seed%3 == 0 }

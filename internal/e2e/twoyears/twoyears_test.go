@@ -1,4 +1,6 @@
+// Each request has a handshake, and X25519 alone is the cheapest.
 //go:debug tlsmlkem=0
+//go:debug tlsdemote256ecc=0
 
 package twoyears
 
@@ -27,80 +29,80 @@ func onModel(t *testing.T, programs string, seed uint64, play func(*story)) {
 	})
 }
 
+// scenario is a story with fixed events.
+type scenario struct {
+	name string
+	seed uint64 // selects the services
+	play func(s *story, template string)
+}
+
+// inEveryRun are the scenarios for which `make test` has time.
+var inEveryRun = []scenario{
+	{name: "a teardown that cannot back up asks first", play: started((*story).requireChoiceWithoutBackup)},
+	{name: "only a real restore reaches the database", play: started((*story).requireOnlyARealRestoreToReachTheDatabase)},
+}
+
+var slowScenarios = []scenario{
+	{name: "each event happens once", play: started((*story).tourEvents)},
+	{name: "each accident happens once", seed: seedWithAllServices, play: started((*story).tourAccidents)},
+	{name: "up delivers credentials, and keeps revocations", play: started((*story).requireUpToDeliverCredentials)},
+	{name: "a destroyed cluster comes back", play: started((*story).requireRestoreAfterTeardown)},
+	{name: "new machines join before a rekey", play: started((*story).requireJoinBeforeRekey)},
+	{name: "the oracle notices each loss", play: started((*story).requireOracleToNotice)},
+	{name: "former holders unseal an old backup", play: (*story).requireFormerHoldersToUnseal},
+	{name: "status calls due what up would do", play: described((*story).requireStatusToAgreeWithUp)},
+	{name: "the company signs the root CA", play: described((*story).requireCompanyToBeTrusted)},
+	{name: "the root CA is constrained", play: described((*story).requireConstraintsToHold)},
+}
+
+// described plays after init.
+func described(play func(*story)) func(*story, string) {
+	return func(s *story, template string) {
+		s.begin(template)
+		play(s)
+	}
+}
+
+// started plays when status first exits with 0.
+func started(play func(*story)) func(*story, string) {
+	return described(func(s *story) {
+		s.settle()
+		play(s)
+	})
+}
+
+func dueScenarios(t *testing.T) []scenario {
+	if !testsuite.Slow {
+		return inEveryRun
+	}
+	due := slices.Concat(inEveryRun, slowScenarios)
+	for _, a := range absences {
+		due = append(due, scenario{name: a.name, play: a.play})
+	}
+	for _, seed := range testsuite.Seeds(t, seedsVariable, "2-3") {
+		due = append(due, scenario{fmt.Sprint("seed ", seed), seed, (*story).play})
+	}
+	return due
+}
+
 func TestTwoYearsOnTheModel(t *testing.T) {
 	programs := installStandIns(t)
 	template := filepath.Join(t.TempDir(), "template")
 	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
 	useEmptyMirror(t, &computer{home: template})
 
-	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3", "1-80")) {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			onModel(t, programs, seed, func(s *story) { s.play(template) })
+	for _, each := range dueScenarios(t) {
+		t.Run(each.name, func(t *testing.T) {
+			onModel(t, programs, each.seed, func(s *story) { each.play(s, template) })
 		})
 	}
-	t.Run("new machines join before a rekey", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.settle()
-			s.requireJoinBeforeRekey()
-		})
-	})
-	t.Run("up delivers credentials, and keeps revocations", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.settle()
-			s.requireUpToDeliverTheClientsCertificate(s.site.(*model))
-			s.requireUpToSendChangedCredentials(s.site.(*model))
-			s.requireUpToKeepARevocation(s.site.(*model))
-		})
-	})
-	for name, play := range map[string]func(*story){
-		"a destroyed cluster comes back":            (*story).requireRestoreAfterTeardown,
-		"a teardown that cannot back up asks first": (*story).requireChoiceWithoutBackup,
-		"only a real restore reaches the database":  (*story).requireOnlyARealRestoreToReachTheDatabase,
-	} {
-		t.Run(name, func(t *testing.T) {
-			onModel(t, programs, 0, func(s *story) {
-				s.begin(template)
-				s.settle()
-				play(s)
-			})
-		})
-	}
-	t.Run("the oracle notices each loss", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.settle()
-			s.requireOracleToNotice()
-		})
-	})
-	if !testsuite.Slow {
-		return
-	}
-	for _, a := range absences {
-		t.Run(a.name, func(t *testing.T) { onModel(t, programs, 0, func(s *story) { a.play(s, template) }) })
-	}
-	t.Run("former holders unseal an old backup", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) { s.requireFormerHoldersToUnseal(template) })
-	})
-	t.Run("status calls due what up would do", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.requireStatusToAgreeWithUp()
-		})
-	})
-	t.Run("the company signs the root CA", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.requireCompanyToBeTrusted()
-		})
-	})
-	t.Run("the root CA is constrained", func(t *testing.T) {
-		onModel(t, programs, 0, func(s *story) {
-			s.begin(template)
-			s.requireConstraintsToHold()
-		})
-	})
+}
+
+func (s *story) requireUpToDeliverCredentials() {
+	m := s.site.(*model)
+	s.requireUpToDeliverTheClientsCertificate(m)
+	s.requireUpToSendChangedCredentials(m)
+	s.requireUpToKeepARevocation(m)
 }
 
 // requireJoinBeforeRekey adds machines of which the holders' copies know nothing.
