@@ -27,33 +27,12 @@ func TestLifeOfACloud(t *testing.T) {
 	}
 	l := &life{site: s}
 	l.firstStart()
+	l.terminateActiveNode()
 	l.upgrade()
 	l.loseAZone()
 	l.loseTheQuorum()
 	l.restoreFromAClone()
 	l.destroy()
-}
-
-func TestUpReplacesANamedMachineAndAllAfterAnEdit(t *testing.T) {
-	s := newSite(t)
-	if s == nil {
-		return
-	}
-	l := &life{site: s}
-	l.firstStart()
-	first := l.Running()
-	l.alice.Expect(0, up+" --replace-machine "+first[0].ID)
-	l.requireWhole(first[1:]...)
-	l.writer.requireNoFailure("the replacement")
-
-	l.alice.Edit("main.tf", `# extra_config = "server`, `extra_config = "server`)
-	l.replaceAll("the change of node.hcl")
-	for _, i := range l.Running() {
-		if !bytes.Contains(i.UserData, []byte("ui = true")) {
-			t.Errorf("%s has the node.hcl\n%s", i.ID, i.UserData)
-		}
-	}
-	l.writer.verify()
 }
 
 // requireWhole requires three voters, among them the given ones, and that nothing is left to do.
@@ -89,30 +68,45 @@ func (l *life) firstStart() {
 	}
 }
 
-func (l *life) upgrade() {
-	earlier := l.Running()[0].Image
-	l.alice.Edit("image/image.pkr.hcl", `# max_lease_ttl = .*`, `max_lease_ttl = "48h"`)
-	l.replaceAll("the upgrade")
-	for _, i := range l.Running() {
-		if i.Image == earlier {
-			l.t.Errorf("%s still has the image %s", i.ID, earlier)
-		}
+// terminateActiveNode has the group do that. The node has to hand over, leave and release its hook, while a new one joins.
+func (l *life) terminateActiveNode() {
+	l.awaitInService()
+	leaving := l.active()
+	l.aws("autoscaling terminate-instance-in-auto-scaling-group --no-should-decrement-desired-capacity --instance-id " + leaving.ID)
+	l.awaitTermination(leaving)
+	l.awaitInService()
+	released := slices.ContainsFunc(l.Calls(), func(c awsaccount.Call) bool {
+		return c.Caller == leaving.ID && c.Action == "autoscaling:CompleteLifecycleAction"
+	})
+	if !released {
+		l.t.Errorf("%s has not released its termination", leaving.ID)
 	}
+	l.alice.Expect(0, status, whole, "!"+leaving.ID, "!LOST")
+	l.alice.Expect(0, "imagebuild audit "+cluster+" --since 1h --path sys/step-down")
+	l.writer.requireNoFailure("the termination")
 }
 
-// replaceAll runs up after an edit, and requires that it starts no more machines than it has to.
-func (l *life) replaceAll(what string) {
-	l.t.Helper()
-	old, launched := l.Running(), len(l.Instances())
+// upgrade changes the image and node.hcl, and requires that up starts no more machines than it has to.
+func (l *life) upgrade() {
+	old := l.Running()
+	launched := len(l.Instances())
+	l.alice.Edit("image/image.pkr.hcl", `# max_lease_ttl = .*`, `max_lease_ttl = "48h"`)
+	l.alice.Edit("main.tf", `# extra_config = "server`, `extra_config = "server`)
 	l.alice.Expect(0, up)
 	l.awaitTermination(old...)
 	l.requireWhole()
 	const most = 4 // If the last spare starts in a zone that has a machine already, one more restores the balance.
 	if started := l.Instances()[launched:]; len(started) > most {
-		l.t.Errorf("%s has started the machines %s", what, ids(started))
+		l.t.Errorf("the upgrade has started the machines %s", ids(started))
 	}
-	l.writer.requireNoFailure(what)
+	l.writer.requireNoFailure("the upgrade")
 	for _, i := range l.Running() {
+		if i.Image == old[0].Image {
+			l.t.Errorf("%s still has the image %s", i.ID, i.Image)
+		}
+		if !bytes.Contains(i.UserData, []byte("ui = true")) {
+			l.t.Errorf("%s has the node.hcl\n%s", i.ID, i.UserData)
+		}
 		if bytes.Contains(i.UserData, []byte("bootstrap {")) {
 			l.t.Errorf("%s could start a second cluster", i.ID)
 		}
@@ -171,7 +165,7 @@ func (l *life) loseTheQuorum() {
 
 // restoreFromAClone follows emergencies/restore.md, on a computer that has no backup and no image.
 func (l *life) restoreFromAClone() {
-	l.writer.stop()
+	l.writer.Stop()
 	l.alice.Expect(0, "imagebuild snapshot take "+cluster+" --yes")
 	l.lose(l.Running()...)
 	l.alice = l.alice.Clone()
@@ -189,7 +183,7 @@ func (l *life) restoreFromAClone() {
 	l.alice.Expect(0, restore+names, "!Bake")
 	l.alice.Expect(0, up)
 	l.requireWhole()
-	l.writer.verify()
+	l.writer.Finish(l.t)
 }
 
 func (l *life) destroy() {

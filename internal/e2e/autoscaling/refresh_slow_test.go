@@ -25,7 +25,7 @@ func TestOwnGroupKeepsItsClusterWhole(t *testing.T) {
 	g.refreshWithAGoodImage()
 	g.useAWarmPool()
 	g.terminateTwoMachinesWithoutSuccessors()
-	g.writer.verify()
+	g.writer.Finish(t)
 }
 
 func (g *ownGroup) switchMachines(verb, state string, ids []string) {
