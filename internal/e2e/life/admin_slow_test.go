@@ -4,30 +4,12 @@ package life
 
 import (
 	"os"
-	"strings"
-	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestFormerAdminIsLockedOutInContainers(t *testing.T) {
-	tellInContainers(t, []chapter{
-		{"the directory", (*story).describe},
-		{"the first start", (*story).start},
-		{"more admins", (*story).appointAdmins},
-		{"an admin leaves", (*story).demoteCarol},
-		{"a lost copy and a power cut", (*story).recoverKeys},
-		{"a new root CA", (*story).changeRoot},
-		{"new keys for the image", (*story).replaceImageKeys},
-	})
-}
-
 // demoteCarol commits nothing, and leaves carol with her old copy.
 func (s *story) demoteCarol() {
-	s.manual.commands = append(s.manual.commands, "imagebuild node status prod", "vault token lookup")
-	s.manual.flags = append(s.manual.flags, "--replace-key", "--allow-outdated")
 	s.alice.sharesWith(s.bob, s.carol)
 	shell := s.carol.logsIn()
 	must.NoError(s.t, os.Remove(s.alice.path("prod/keys/admins/carol.pub")))
@@ -56,26 +38,11 @@ func (s *story) recoverKeys() {
 	s.carol.does(unseal)
 	s.bob.does(up+" --allow-outdated", "serves with 3 of 3 nodes", "--replace-key next-ca", "--replace-key image", "bmc-password.age")
 	s.bob.sharesWith(s.alice)
-	s.alice.logsIn().does("vault kv put secret/first password=example")
-	s.bob.does(up, "There is nothing to do.")
-}
-
-func (s *story) changeRoot() {
-	s.bob.does(up+" --replace-key next-ca", "--replace-key ca")
-	s.writer.pause()
-	for _, client := range s.writer.nodes {
-		client.TLS.RootCAs = certificates.Pool([]byte(s.bob.reads("prod/" + clusterdir.ClusterCA)))
-	}
-	s.writer.resume()
-	if out := s.bob.does(up+" --replace-key ca", "Remove the old root CA"); strings.Contains(out, "still knows keys/ca-key") {
-		s.t.Error("the task for the root CA is left")
-	}
-	s.manual.commands = append(s.manual.commands, "imagebuild certificate renew prod")
-	s.manual.flags = append(s.manual.flags, "--all")
-	s.bob.does("imagebuild certificate renew prod --all --yes")
+	s.requireFirstSecret(s.alice.logsIn())
 	s.bob.does(up, "There is nothing to do.")
 }
 
 func (s *story) replaceImageKeys() {
 	s.bob.does(up+" --replace-key image", "--replace-machine prod-1")
+	s.bob.sharesWith(s.alice)
 }

@@ -1,3 +1,3 @@
-// Package life tests the life of a cluster on a rack, from imagebuild init to a restore on new machines. Its people run
-// only the commands of the manual. The same story runs in containers, and as a slow test in QEMU.
+// Package life tests clusters on a rack. The machines have the lab's BMC and run the real installer, and their nodes are
+// containers. Each person has a clone of the directory.
 package life

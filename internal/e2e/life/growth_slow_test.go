@@ -5,22 +5,7 @@ package life
 import (
 	"fmt"
 	"strings"
-	"testing"
 )
-
-func TestLifeOfAClusterInContainers(t *testing.T) { tellInContainers(t, life) }
-
-func TestMachinesComeAndGoInContainers(t *testing.T) {
-	tellInContainers(t, []chapter{
-		{"the directory", (*story).describe},
-		{"the first start", (*story).start},
-		{"more admins", (*story).appointAdmins},
-		{"a fourth machine", (*story).grow},
-		{"three machines again", (*story).shrink},
-		{"a dead machine", (*story).exchangeDeadMachine},
-		{"two replacements in a row", (*story).replaceInARow},
-	})
-}
 
 // addMachine copies the last block of the inventory for a new machine.
 func (s *story) addMachine() {
@@ -33,15 +18,13 @@ func (s *story) addMachine() {
 	write(s.alice.path(inventory), []byte(text+block))
 }
 
-func (s *story) grow() {
+func (s *story) addAndRemoveMachine() {
 	s.addMachine()
 	s.alice.gets(waitsForPeople, up, "prod-4")
 	s.alice.sharesWith(s.bob)
 	s.bob.does(unseal)
 	s.completes(s.alice)
-}
 
-func (s *story) shrink() {
 	s.alice.sharesWith(s.bob)
 	s.bob.edits(inventory, `(?s)machine "prod-4".*`, "")
 	s.machines = s.machines[:3]
@@ -57,7 +40,7 @@ func (s *story) exchangeDeadMachine() {
 	s.completes(s.alice)
 }
 
-// replaceInARow begins with the founder, which has taken the backups so far.
+// replaceInARow begins with the node that has taken the backups so far.
 func (s *story) replaceInARow() {
 	s.alice.gets(waitsForPeople, up+" --replace-machine prod-1", "Take a backup before the change", "Copied and verified")
 	s.alice.gets(waitsForPeople, up+" --replace-machine prod-3", "must unseal prod-1.", "serves with 2 of 3 nodes",

@@ -16,7 +16,7 @@ import (
 
 func TestExistingClusterMovesIntoADirectory(t *testing.T) {
 	var m move
-	tellInContainers(t, []chapter{
+	tell(t, []chapter{
 		{"the old server", m.startOldServer},
 		{"the directory", m.describe},
 		{"the nodes join", m.join},
@@ -86,7 +86,7 @@ func (m *move) finish(s *story) {
 	s.alice.gets(waitsForPeople, up, "must remove the old servers", "rollout prod --adopt --size 3 --api-port 8200 --add false -- ./stop-server.sh")
 	s.bob.runs(unseal)
 	shell := s.alice.logsIn()
-	s.writer = s.startWriter(shell)
+	s.startWriter(shell)
 	m.page.Step("rollout prod").RunWith(func(line string) { s.alice.runs(strings.Replace(line, "rollout", "rollout --yes", 1)) })
 	s.alice.edits(inventory, `leader \{\s*address = "https://`+oldHost+`:8200"\s*\}`, "")
 	s.completes(s.alice)

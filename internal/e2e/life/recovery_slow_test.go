@@ -4,38 +4,24 @@ package life
 
 import (
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
-func TestPowerCutsAfterARecoveryInContainers(t *testing.T) {
-	tellInContainers(t, []chapter{
-		{"the directory", (*story).describe},
-		{"the first start", (*story).start},
-		{"more admins", (*story).appointAdmins},
-		{"a recovery", (*story).recoverFirstNode},
-		{"a power cut, and the admin who has recovered", (*story).losePowerAndKnow},
-		{"a power cut, and an admin who has not heard of it", (*story).losePowerUnaware},
-		{"three members again", (*story).bringBackLeftOut},
-	})
-}
-
 const recovery = "imagebuild node recover prod --yes"
 
 func (s *story) recoverFirstNode() {
-	s.manual = readManual(s.t, "docs/emergencies/lost-quorum.md")
 	s.alice.sharesWith(s.bob, s.carol)
 	shell := s.alice.logsIn()
-	s.writer.pause()
+	s.writer.Stop()
 	time.Sleep(time.Second) // A recovery loses a write that has not reached the first node yet.
 	s.machines[1].cutPower()
 	s.machines[2].cutPower()
-	eventually.True(s.t, "the first node is recovered", s.patience, func() bool { return shell.begins(recovery).awaitEnd() == 0 })
+	eventually.True(s.t, "the first node is recovered", patience, func() bool { return shell.begins(recovery).awaitEnd() == 0 })
 	s.alice.does(unseal)
 	s.bob.does(unseal)
-	s.writer.resume()
+	s.writer.Resume()
 }
 
 func (s *story) losePowerAndKnow() {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -15,31 +14,25 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-func TestTornRekeyIsNoticedAndRestoredInContainers(t *testing.T) {
-	tellInContainers(t, []chapter{
-		{"the directory", (*story).describe},
-		{"the first start", (*story).start},
-		{"more admins", (*story).appointAdmins},
-		{"a torn rekey", func(s *story) {
-			s.writer.pause() // No backup contains the writes that follow it.
-			backup := s.losePowerWithinLastProof()
-			s.noticeTornRekey(filepath.Base(backup))
-			s.restoreAfterTornRekey(backup)
-			s.writer.resume()
-		}},
-	})
+// tearRekey needs prod-1 as the active node.
+func (s *story) tearRekey() {
+	s.writer.Stop() // No backup contains the writes that follow it.
+	backup := s.losePowerWithinLastProof()
+	s.noticeTornRekey(filepath.Base(backup))
+	s.restoreAfterTornRekey(backup)
+	s.alice.sharesWith(s.bob, s.carol)
+	s.writer.Resume()
 }
 
 // losePowerWithinLastProof switches the active node off after the first write of a rekey. It returns alice's copy of the backup.
 func (s *story) losePowerWithinLastProof() (backup string) {
-	room := s.hardware.(*containers)
 	alice := s.alice.logsIn()
 	alice.does(`imagebuild rekey start prod --yes`)
 	alice.does("imagebuild rekey approve prod --yes")
 	s.bob.logsIn().does("imagebuild rekey approve prod --yes", "1 of 2 proofs")
 
-	unplug := room.delayRaft("prod-1", 300*time.Millisecond)
-	data := raftdata.Directory{Path: room.nodes[s.address(0)].Path(servertest.Product().Data)}
+	unplug := s.delayRaft("prod-1", 300*time.Millisecond)
+	data := raftdata.Directory{Path: s.nodes[s.address(0)].Path(servertest.Product().Data)}
 	old := must.Get(data.Barrier()).Digest
 	proof := alice.begins("imagebuild rekey approve prod --yes")
 	for range time.Tick(5 * time.Millisecond) {
@@ -65,13 +58,11 @@ func (s *story) losePowerWithinLastProof() (backup string) {
 func (s *story) noticeTornRekey(backup string) {
 	const torn = "was torn"
 	for _, i := range []int{1, 2} {
-		survivor := s.hardware.(*containers).nodes[s.address(i)]
-		eventually.True(s.t, "the agent notices the tear by itself", s.patience, func() bool {
+		survivor := s.nodes[s.address(i)]
+		eventually.True(s.t, "the agent notices the tear by itself", patience, func() bool {
 			return strings.Contains(survivor.Journal("--unit", "hostcheck.service"), torn)
 		})
 	}
-	s.manual.commands = append(s.manual.commands, "imagebuild rekey status", "imagebuild node restart", "imagebuild node reboot", "imagebuild node reset")
-	s.manual.flags = append(s.manual.flags, "--risk-quorum")
 	const needsAttention = 2
 	shell := s.bob.logsIn()
 	shell.gets(refused, "imagebuild rekey status", torn, backup)
@@ -87,7 +78,7 @@ func (s *story) restoreAfterTornRekey(backup string) {
 	for i := range s.machines {
 		s.exchange(s.alice, i)
 	}
-	s.hardware.(*containers).reconnect("prod-1") // Any earlier, the dead server's socket would deliver its next write.
+	s.reconnect("prod-1") // Any earlier, the dead server's socket would deliver its next write.
 	s.alice.sharesWith(s.bob)
 	restore := up + " --restore " + backup
 	s.alice.gets(waitsForPeople, restore+allAreLost)

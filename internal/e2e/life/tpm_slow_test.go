@@ -5,7 +5,6 @@ package life
 import (
 	"errors"
 	"io"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,38 +19,35 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-// lifeWithTPMs is the life of a cluster whose nodes unseal themselves.
-var lifeWithTPMs = []chapter{
-	{"the directory", func(s *story) { s.describeWith(" --self-unseal tpm") }},
-	{"the first start", (*story).start},
-	{"more admins", (*story).appointAdmins},
-	{"the enrolment", (*story).enrol},
-	{"an attestation", (*story).attest},
-	{"a node's file", (*story).printNodeConfig},
-	{"nothing to do", (*story).findNothingToDo},
-	{"an upgrade without holders", (*story).upgradeAlone},
-	{"a rekey", (*story).rekey},
-	{"a power cut without holders", (*story).losePowerAlone},
-	{"a replaced machine", (*story).replace},
-	{"the enrolment of that machine", (*story).enrol},
-	{"a new rack", (*story).restore},
-}
-
+// TestLifeWithTPMsInContainers has nodes that unseal themselves.
 func TestLifeWithTPMsInContainers(t *testing.T) {
-	tellInContainers(t, slices.Concat([]chapter{{"the TPMs", (*story).fitTPMs}}, lifeWithTPMs, []chapter{
+	tell(t, []chapter{
+		{"the TPMs", (*story).fitTPMs},
+		{"the directory", func(s *story) { s.describeWith(" --self-unseal tpm") }},
+		{"the first start", (*story).start},
+		{"more admins", (*story).appointAdmins},
+		{"the enrolment", (*story).enrol},
+		{"an attestation", (*story).attest},
+		{"a node's file", (*story).printNodeConfig},
+		{"nothing to do", (*story).findNothingToDo},
+		{"an upgrade without holders", (*story).upgradeAlone},
+		{"a rekey", (*story).rekey},
+		{"a power cut without holders", (*story).losePowerAlone},
+		{"a replaced machine", (*story).replace},
+		{"the enrolment of that machine", (*story).enrol},
+		{"a new rack", (*story).restore},
 		{"the enrolment of the new rack", (*story).enrol},
 		{"a restart of all servers", (*story).restartAlone},
 		{"a seal", (*story).sealOnPurpose},
 		{"forgetting", (*story).forget},
-	}))
+	})
 }
 
 func (s *story) fitTPMs() {
-	c := s.hardware.(*containers)
-	c.world.UseSelfUnseal(c.image)
+	s.world.UseSelfUnseal(s.image)
 	key := must.Get(must.Get(measure.NewPolicyKey(secureboottest.Key(s.t, 2048))).WithShares())
 	policies := must.Get(key.Sign([]measure.PhaseValue{measuredImage()}))
-	c.fit = func(n *world.Node) {
+	s.fit = func(n *world.Node) {
 		firmware := attesttest.Firmware{Signer: signerOf(clusterdir.Directory(s.alice.path("prod"))).Raw}
 		boot := func(tpm io.ReadWriter) []byte { return attesttest.Boot(s.t, tpm, firmware).EventLog }
 		n.AttachTPM(tpmtest.Start(s.t), boot, policies)
@@ -111,7 +107,6 @@ func (s *story) printNodeConfig() {
 }
 
 func (s *story) restartAlone() {
-	s.manual = readManual(s.t, "docs/operate/seals.md")
 	if shown := s.alice.logsIn().does("imagebuild node restart prod --all --yes"); strings.Contains(shown, "holders") {
 		s.t.Fatal("the restart has asked for key holders")
 	}
@@ -125,7 +120,7 @@ func (s *story) sealOnPurpose() {
 	if out, err := shell.shell(seal).CombinedOutput(); err != nil {
 		s.t.Fatalf("%v: %s", err, out)
 	}
-	eventually.True(s.t, "a node has noted the seal", s.patience, func() bool {
+	eventually.True(s.t, "a node has noted the seal", patience, func() bool {
 		status := s.alice.begins("imagebuild status prod")
 		status.awaitEnd()
 		return status.hasShown("sealed the server on purpose")

@@ -1,16 +1,15 @@
+//go:build slow
+
 package life
 
 import (
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
@@ -32,28 +31,24 @@ type containers struct {
 	fit func(*world.Node)
 }
 
-func tellInContainers(t testing.TB, chapters []chapter) {
-	nstest.NeedRoot(t)
-	server := servertest.Program(t)
-	programs := world.Build(t, "hostcheck", "imagebuild")
-	if !nstest.Inside(t) {
-		return
-	}
+// newContainers needs the test's own namespaces.
+func newContainers(t testing.TB, programs string) *containers {
 	w := world.New(t)
-	c := &containers{world: w, office: newOffice(t, programs, must.Get(os.Executable()), 2*world.Patience), nodes: map[string]*world.Node{},
-		image: w.NewImage(programs+"/hostcheck", server, map[string]string{"slots": "2"})}
+	c := &containers{world: w, office: newOffice(t, programs), nodes: map[string]*world.Node{}}
+	c.image = w.NewImage(programs+"/hostcheck", c.server, map[string]string{"slots": "2"})
 	for i := range mostMachines {
 		c.nodes[c.address(i)] = w.NewNode(fmt.Sprint("prod-", i+1), c.address(i), c.image, dataMiB)
 	}
-	tell(c.office, c, chapters)
+	return c
 }
 
+// address counts the nodes from 0. Their network has 24 bits.
 func (c *containers) address(node int) string { return fmt.Sprint(world.Subnet, 11+node) }
 
-// answers names no gateway, because a container cannot set up its network.
+// answers returns the flags of init that describe the room. It names no gateway, because a container cannot set up its network.
 func (c *containers) answers() string { return "--disk size:16MiB" }
 
-// adapt adds a lock, because Debian's archive cannot be reached. The template of a rack asks for the network firmware.
+// adapt adds a lock to a new directory, because Debian's archive cannot be reached. The template of a rack asks for the network firmware.
 func (c *containers) adapt(p *person) {
 	lock := baketest.Lock(servertest.Product().ID+"/metal", image.NetworkFirmware("debian/trixie")...)
 	write(p.path("prod/"+bake.LockFile), lock.Bytes())

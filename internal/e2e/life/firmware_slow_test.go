@@ -1,3 +1,5 @@
+//go:build slow
+
 package life
 
 import (
@@ -42,6 +44,7 @@ type box struct {
 	node    *world.Node
 }
 
+// deliver returns another machine, which is off and has an empty disk.
 func (c *containers) deliver() machine {
 	c.delivered++
 	b := &box{containers: c, name: fmt.Sprint("box-", c.delivered)}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package life
 
 import (
@@ -18,31 +20,31 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 const (
 	inventory = "prod/rack.hcl"
 	template  = "prod/" + bake.TemplateFile
+
+	patience = 2 * world.Patience // for each command
 )
 
-// office is what the people share: the installed programs, the manual, and a git repository.
+// office is what the people share: the installed programs, and a git repository.
 type office struct {
 	t           testing.TB
 	dir         string // stays if the test fails
 	server      string
 	environment []string
-	patience    time.Duration // for each command
-	manual      manual
 
 	began      time.Time
 	transcript proctest.Log
 	output     io.Writer
 }
 
-// newOffice installs the programs in a directory, the server and a Packer.
-func newOffice(t testing.TB, programs, packer string, patience time.Duration) *office {
-	o := &office{t: t, dir: must.Get(os.MkdirTemp("", "life")), server: servertest.Program(t), patience: patience,
-		manual: readManual(t), began: time.Now()}
+// newOffice installs the programs in a directory, the server, and this program as Packer.
+func newOffice(t testing.TB, programs string) *office {
+	o := &office{t: t, dir: must.Get(os.MkdirTemp("", "life")), server: servertest.Program(t), began: time.Now()}
 	file := must.Get(os.Create(o.dir + "/transcript.log"))
 	o.output = io.MultiWriter(&o.transcript, file, t.Output())
 	t.Cleanup(func() {
@@ -56,7 +58,7 @@ func newOffice(t testing.TB, programs, packer string, patience time.Duration) *o
 	bin := o.dir + "/bin"
 	must.NoError(t, os.Mkdir(bin, 0o755))
 	must.NoError(t, os.Symlink(o.server, bin+"/vault"))
-	must.NoError(t, os.Symlink(packer, bin+"/packer"))
+	must.NoError(t, os.Symlink(must.Get(os.Executable()), bin+"/packer"))
 	o.environment = []string{"PATH=" + programs + ":" + bin + ":/usr/bin:/bin"}
 	run("", "git", "init", "--bare", "--initial-branch=main", o.dir+"/origin")
 	return o

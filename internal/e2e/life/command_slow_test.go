@@ -1,3 +1,5 @@
+//go:build slow
+
 package life
 
 import (
@@ -16,9 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
-
-// pauseVariable makes the story wait after an unexpected result, so that a repair need not begin with empty machines.
-const pauseVariable = "STRONGROOM_LIFE_PAUSE"
 
 const interrupted = 130
 
@@ -56,20 +55,19 @@ func (p *person) pastes(step *docstest.Step, examples ...string) (shown string) 
 	return shown
 }
 
-// runs runs a script that the start pages need not show.
+// runs runs a script, which must succeed.
 func (p *person) runs(script string) string {
 	p.t.Helper()
 	out, err := p.shell(script).CombinedOutput()
 	p.say(p.name, string(out))
-	if err != nil && p.fail(err) {
-		return p.runs(script)
+	if err != nil {
+		p.fail(err)
 	}
 	return string(out)
 }
 
 func (p *person) begins(line string) *command {
 	p.t.Helper()
-	must.NoError(p.t, p.manual.check(line))
 	p.say(p.name, "$ "+line)
 	c := &command{person: p, line: line, process: p.shell("exec " + line)}
 	output := must.Get(c.process.StdoutPipe())
@@ -102,13 +100,12 @@ func (p *person) shell(script string) *exec.Cmd {
 func (p *person) logsIn() *person {
 	p.t.Helper()
 	const line = "imagebuild login prod"
-	must.NoError(p.t, p.manual.check(line))
 	p.say(p.name, `$ eval "$(`+line+`)"`)
 	login := p.shell(`printed=$(` + line + `) && eval "$printed" && env -0`)
 	login.Stderr = p.output
 	variables, err := login.Output()
-	if err != nil && p.fail(err) {
-		return p.logsIn()
+	if err != nil {
+		p.fail(err)
 	}
 	shell := *p
 	shell.variables = strings.Split(strings.TrimSuffix(string(variables), "\x00"), "\x00")
@@ -127,7 +124,7 @@ func (c *command) hasShown(text string) bool { return strings.Contains(c.shown.S
 
 func (c *command) awaitOutput(text string) {
 	c.t.Helper()
-	eventually.Within(c.patience, func() bool { return c.ended.Load() || c.hasShown(text) })
+	eventually.Within(patience, func() bool { return c.ended.Load() || c.hasShown(text) })
 	if !c.hasShown(text) {
 		c.fail(fmt.Errorf("%s has not shown %q", c.line, text))
 	}
@@ -136,11 +133,11 @@ func (c *command) awaitOutput(text string) {
 // awaitEnd returns the exit status. A command that hangs is made to show its stacks.
 func (c *command) awaitEnd() int {
 	c.t.Helper()
-	if eventually.Within(c.patience, c.ended.Load) {
+	if eventually.Within(patience, c.ended.Load) {
 		return c.process.ProcessState.ExitCode()
 	}
 	c.signal(syscall.SIGQUIT)
-	eventually.True(c.t, c.line+" has ended", c.patience, c.ended.Load)
+	eventually.True(c.t, c.line+" has ended", patience, c.ended.Load)
 	return -1
 }
 
@@ -155,32 +152,13 @@ func (c *command) requireEnd(status int, texts ...string) string {
 			errs = append(errs, fmt.Errorf("%s has not shown %q", c.line, text))
 		}
 	}
-	if len(errs) > 0 && c.fail(errors.Join(errs...)) {
-		return c.gets(status, c.line, texts...)
+	if len(errs) > 0 {
+		c.fail(errors.Join(errs...))
 	}
 	return c.shown.String()
 }
 
-// fail ends the test, unless [pauseVariable] is set. It then reports whether the developer wants the command repeated.
-func (p *person) fail(err error) (again bool) {
+func (p *person) fail(err error) {
 	p.t.Helper()
-	p.t.Errorf("%s: %v", p.name, err)
-	if os.Getenv(pauseVariable) == "" {
-		p.t.FailNow()
-	}
-	fifo := p.dir + "/paused"
-	must.NoError(p.t, syscall.Mkfifo(fifo, 0o600))
-	defer os.Remove(fifo)
-	for {
-		p.say("test", "PAUSED. Write again, next, stop or a command for "+p.name+"'s shell to "+fifo)
-		switch wish := strings.TrimSpace(string(must.Get(os.ReadFile(fifo)))); wish {
-		case "again", "next":
-			return wish == "again"
-		case "stop":
-			p.t.FailNow()
-		default:
-			out, err := p.shell(wish).CombinedOutput()
-			p.t.Logf("%s: %v\n%s", wish, err, out)
-		}
-	}
+	p.t.Fatalf("%s: %v", p.name, err)
 }

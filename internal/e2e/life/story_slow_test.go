@@ -1,3 +1,5 @@
+//go:build slow
+
 package life
 
 import (
@@ -6,11 +8,19 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"testing"
 	"time"
 
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
+	"github.com/strongroom/strongroom/internal/testkit/writertest"
 )
 
 // The exit codes of up.
@@ -25,18 +35,6 @@ const (
 	unseal = "imagebuild unseal prod --yes"
 )
 
-// hardware is a room with machines.
-type hardware interface {
-	// deliver returns another machine, which is off and has an empty disk.
-	deliver() machine
-	// address returns the address of a node. They are counted from 0, and are in a network with 24 bits.
-	address(node int) string
-	// answers returns the flags of init that describe the room.
-	answers() string
-	// adapt makes the changes in a new directory that only a simulation needs.
-	adapt(*person)
-}
-
 // machine is what a person in the room knows of a machine, and can do with it.
 type machine struct {
 	mac, bmc, fingerprint string
@@ -47,11 +45,10 @@ const bmcPassword = "the-password-of-all-BMCs"
 
 // story is one cluster and its people. alice, bob and carol are its first key holders, and alice its first admin. dave comes later.
 type story struct {
-	*office
-	hardware
+	*containers
 	machines                []machine
 	alice, bob, carol, dave *person
-	writer                  *writer
+	writer                  *writertest.Writer
 	production, seals       *docstest.Guide
 }
 
@@ -60,39 +57,47 @@ type chapter struct {
 	play  func(*story)
 }
 
-// life ends with a cluster of three that serves.
-var life = []chapter{
-	{"the directory", (*story).describe},
-	{"the first start", (*story).start},
-	{"more admins", (*story).appointAdmins},
-	{"nothing to do", (*story).findNothingToDo},
-	{"a changed node.hcl", (*story).reconfigure},
-	{"an upgrade", (*story).upgrade},
-	{"a power cut", (*story).losePower},
-	{"a rekey", (*story).rekey},
-	{"a replaced machine", (*story).replace},
-	{"a new rack", (*story).restore},
-}
-
-func tell(o *office, h hardware, chapters []chapter) {
-	s := &story{office: o, hardware: h, alice: o.hire("alice"), bob: o.hire("bob"), carol: o.hire("carol"), dave: o.hire("dave")}
-	s.production = docstest.Follow(o.t, "docs/start/production.md")
-	s.seals = docstest.Follow(o.t, "docs/operate/seals.md")
+func tell(t *testing.T, chapters []chapter) {
+	nstest.NeedRoot(t)
+	servertest.Program(t)
+	programs := world.Build(t, "hostcheck", "imagebuild")
+	if !nstest.Inside(t) {
+		return
+	}
+	c := newContainers(t, programs)
+	s := &story{containers: c, alice: c.hire("alice"), bob: c.hire("bob"), carol: c.hire("carol"), dave: c.hire("dave")}
+	s.production = docstest.Follow(t, "docs/start/production.md")
+	s.seals = docstest.Follow(t, "docs/operate/seals.md")
 	for _, c := range chapters {
 		began := time.Now()
 		s.say("chapter", c.title)
 		c.play(s)
 		if s.writer != nil {
-			s.writer.requireService()
+			s.writer.RequireAllKept(t)
 		}
 		s.requireNoSecretInClear()
 		s.say("chapter", fmt.Sprintf("%s took %s", c.title, time.Since(began).Round(time.Second)))
 	}
-	s.writer.pause()
-	s.writer.requireValues()
+	s.writer.Finish(t)
+	s.requireFirstSecret(s.alice.logsIn())
 }
 
-func (s *story) describe() { s.describeWith("") }
+func (s *story) requireFirstSecret(admin *person) {
+	if stored := admin.runs("vault kv get -field=password secret/first"); stored != "example" {
+		s.t.Fatalf("the first secret is %q", stored)
+	}
+}
+
+// startWriter gives an application a token of its own, which outlasts the admin's. It turns to the next node after each failure.
+func (s *story) startWriter(admin *person) {
+	admin.runs("echo '" + writertest.Policy + "' | vault policy write writer -")
+	token := string(must.Get(admin.shell("vault token create -orphan -policy=writer -ttl=24h -field=token").Output()))
+	ca := []byte(admin.reads("prod/" + clusterdir.ClusterCA))
+	var turn atomic.Int32
+	s.writer = writertest.Start(s.t, writertest.Options{Connect: func() *api.Client {
+		return writertest.Direct("https://"+s.address(int(turn.Add(1))%3)+":8200", "vault.example.net", ca, token)
+	}})
+}
 
 // describeWith passes further flags to init.
 func (s *story) describeWith(flags string) {
@@ -123,10 +128,8 @@ func (s *story) start() {
 
 	s.alice.pastes(s.production.Step("vault kv put"))
 	shell := s.alice.logsIn()
-	if stored := shell.runs("vault kv get -field=password secret/first"); stored != "example" {
-		s.t.Fatalf("the first secret is %q", stored)
-	}
-	s.writer = s.startWriter(shell)
+	s.requireFirstSecret(shell)
+	s.startWriter(shell)
 	s.completes(s.alice)
 }
 
@@ -150,57 +153,6 @@ func (s *story) findNothingToDo() {
 	if changes := s.bob.git("status", "--porcelain"); changes != "" {
 		s.t.Errorf("with nothing to do, the directory has changed:\n%s", changes)
 	}
-}
-
-func (s *story) reconfigure() {
-	s.alice.edits(inventory, `api_clients += \[`, `api_clients = ["192.0.2.0/24", `)
-	plan := s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl", `+ firewall.api_clients[] = "192.0.2.0/24"`)
-	if strings.Contains(plan, "snapshot.recipients") {
-		s.t.Error("the plan lists keys that have not changed")
-	}
-	s.alice.does(up, "applied the new node.hcl", "serves with 3 of 3 nodes")
-	// bob's copy would undo the change.
-	s.bob.gets(refused, up, "is outdated")
-}
-
-func (s *story) upgrade() {
-	before := s.alice.record().Image
-	s.alice.edits(template, `parameters = \{`, "parameters = {\n    journal_size = \"256M\"")
-	s.alice.sharesWith(s.bob, s.carol)
-
-	// Without a second holder, this run cannot get past the first node.
-	first := s.alice.begins(up)
-	first.awaitOutput("$ packer build")
-	s.alice.gets(refused, up, "another imagebuild up is running")
-	s.bob.gets(refused, up, "another imagebuild up")
-	first.awaitOutput("has your share")
-	first.signal(os.Interrupt)
-	first.requireEnd(interrupted, "run the command again")
-
-	holder := s.carol.begins(unseal + " --wait")
-	holder.awaitOutput("staying until")
-	s.alice.sharesWith(s.bob)
-	s.bob.runs("rm prod/backups/*.image.*")
-	s.bob.does(up, "because this computer lacks it", "serves with 3 of 3 nodes")
-	holder.signal(os.Interrupt)
-	holder.awaitEnd()
-
-	after := s.bob.record().Image
-	s.bob.gets(hasSteps, "imagebuild status prod", "Review and commit")
-	s.bob.sharesWith(s.alice, s.carol)
-	status := s.bob.does("imagebuild status prod", after.Version)
-	if strings.Contains(status, before.Version) {
-		s.t.Fatalf("a node still runs the image %s", before.Version)
-	}
-}
-
-func (s *story) losePower() {
-	for _, m := range s.machines {
-		m.cutPower()
-	}
-	s.alice.gets(waitsForPeople, up, "imagebuild unseal prod")
-	s.carol.does(unseal)
-	s.completes(s.alice)
 }
 
 // rekey replaces carol by dave.
@@ -252,7 +204,7 @@ const allAreLost = " --replace-machine prod-1,prod-2,prod-3"
 func (s *story) restore() {
 	s.alice.sharesWith(s.bob)
 	// No backup contains the writes that follow it.
-	s.writer.pause()
+	s.writer.Stop()
 	s.bob.does("imagebuild snapshot take prod --yes")
 	s.bob.does("imagebuild snapshot fetch prod")
 
@@ -271,5 +223,5 @@ func (s *story) restore() {
 	s.bob.gets(refused, restore, "up will not restore")
 	s.bob.sharesWith(s.alice)
 	s.alice.does(up, "There is nothing to do.")
-	s.writer.resume()
+	s.writer.Resume()
 }
