@@ -60,56 +60,53 @@ var token = []byte("operations")
 type site struct {
 	*world.World
 	nodeops.Runner
-	t               testing.TB
-	credentials     map[string][]byte // replace those that each machine gets
-	machines        []*world.Node
-	servers         []*vault.Client
-	admin, operator []*nodeclient.Node
-	ca              *certtest.CA
-	operators       pki.Pair
-	sessions        map[operator.Role]*nodeclient.Session
-	contextFiles    map[operator.Role]string
+	t                  testing.TB
+	programs, contexts string            // folders
+	earlierStarts      [3]int            // of each server, in earlier chapters
+	credentials        map[string][]byte // replace those that each machine gets
+	machines           []*world.Node
+	servers            []*vault.Client
+	admin, operator    []*nodeclient.Node
+	ca                 *certtest.CA
+	operators          pki.Pair
+	sessions           map[operator.Role]*nodeclient.Session
+	contextFiles       map[operator.Role]string
 }
 
 func host(i int) string { return fmt.Sprint(world.Subnet, 11+i) }
 
-// newSite returns nil outside the world's namespaces. variable names the server's program.
-func newSite(t *testing.T, variable string) *site {
-	return newSiteWith(t, variable, nil, func(*site, *world.Image, string) {})
-}
-
-// newSiteWith takes further parameters of the image, and calls prepare with the name of each machine before it starts.
-func newSiteWith(t testing.TB, variable string, parameters map[string]string, prepare func(*site, *world.Image, string)) *site {
-	programs := world.Build(t, "hostcheck")
+// newSite returns nil outside the world's namespaces. variable names the server's program. The nodes have two slots, and
+// run an image with the version 1.0.
+func newSite(t *testing.T, variable string, options ...func(*site)) *site {
+	programs := world.Build(t, "hostcheck", "imagebuild")
 	if !world.Enter(t) {
 		return nil
 	}
-	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*nodeclient.Session{}, contextFiles: map[operator.Role]string{}}
+	s := &site{World: world.New(t), t: t, programs: programs, contexts: t.TempDir(), sessions: map[operator.Role]*nodeclient.Session{},
+		contextFiles: map[operator.Role]string{}}
 	s.Runner = nodeops.Runner{Wait: world.Patience, Pace: 250 * time.Millisecond,
 		Progress: func(n *nodeclient.Node, sentence string) {
-			t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence)
+			s.t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence)
 		}}
-	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), parameters)
-	ca := certtest.NewCA(t, certtest.Today())
-	s.ca = ca
-	operators, err := pki.New("operators", time.Now().Add(time.Hour))
-	must.NoError(s.t, err)
-	s.operators = operators
+	s.operators = must.Get(pki.New("operators", time.Now().Add(24*time.Hour)))
+	s.trust(certtest.NewCA(t, certtest.Today()))
+	for _, apply := range options {
+		apply(s)
+	}
+	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), map[string]string{"slots": "2"})
 	for i := range 3 {
-		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), image, 256)
-		certificate, key := ca.Issue(certtest.Today(), host(i))
+		name := fmt.Sprint("node-", i+1)
+		m := s.NewNode(name, host(i), image, 256)
+		s.InstallSlots(image, name)
+		certificate, key := s.ca.Issue(certtest.Today(), host(i))
 		credentials := map[string][]byte{node.CredentialConfig: []byte(config), node.CredentialCert: certificate,
-			node.CredentialKey: key, node.CredentialCA: ca.PEM, node.CredentialOperatorCA: operators.Certificate,
+			node.CredentialKey: key, node.CredentialCA: s.ca.PEM, node.CredentialOperatorCA: s.operators.Certificate,
 			node.CredentialToken: token, "strongroom.snapshot.token": token}
-		prepare(s, image, fmt.Sprint("node-", i+1))
 		maps.Copy(credentials, s.credentials)
 		m.Provide(credentials)
 		m.Start()
 		s.machines = append(s.machines, m)
-		s.servers = append(s.servers, vault.New(vault.Options{Address: "https://" + host(i) + ":8200",
-			CAs: certificates.Pool(ca.PEM), Timeout: time.Minute}))
 	}
-	s.admin, s.operator = s.nodesAs(operator.Admin, operators, ca), s.nodesAs(operator.Operator, operators, ca)
 	var made struct {
 		Root string `json:"root_token"`
 	}
@@ -124,10 +121,22 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	return s
 }
 
-func (s *site) nodesAs(role operator.Role, operators pki.Pair, ca *certtest.CA) []*nodeclient.Node {
-	own, err := pki.Issue(operators, "test", role, time.Now(), 50*time.Minute)
+// trust gives the people new clients, which know only one CA.
+func (s *site) trust(ca *certtest.CA) {
+	s.ca = ca
+	s.servers = nil
+	for i := range 3 {
+		s.servers = append(s.servers, vault.New(vault.Options{Address: "https://" + host(i) + ":8200",
+			CAs: certificates.Pool(ca.PEM), Timeout: time.Minute}))
+	}
+	s.admin = s.nodesAs(operator.Admin, ca)
+	s.operator = s.nodesAs(operator.Operator, ca)
+}
+
+func (s *site) nodesAs(role operator.Role, ca *certtest.CA) []*nodeclient.Node {
+	own, err := pki.Issue(s.operators, "test", role, time.Now(), 12*time.Hour)
 	must.NoError(s.t, err)
-	path := filepath.Join(s.t.TempDir(), "context.yaml")
+	path := filepath.Join(must.Get(os.MkdirTemp(s.contexts, "")), "context.yaml")
 	must.NoError(s.t, nodeclient.Update(path, func(f *nodeclient.File) error {
 		f.Current, f.Contexts["test"] = "test",
 			&nodeclient.Context{ClusterCA: string(ca.PEM), Certificate: string(own.Certificate), Key: string(own.Key)}
@@ -202,7 +211,8 @@ func (s *site) recover(wish nodeops.Request) (plan nodeops.Plan) {
 	return plan
 }
 
-// starts counts how often a node's server has started.
+// starts counts how often a node's server has started in this chapter, including the start before it.
 func (s *site) starts(i int) int {
-	return strings.Count(s.machines[i].Journal("--unit="+servertest.Product().Unit), servertest.Product().Name+" server started")
+	product := servertest.Product()
+	return strings.Count(s.machines[i].Journal("--unit="+product.Unit), product.Name+" server started") - s.earlierStarts[i]
 }

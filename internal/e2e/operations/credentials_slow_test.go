@@ -21,22 +21,19 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-func TestCredentialsChangeOnTrialAndOutlastAPowerCut(t *testing.T) {
-	programs := world.Build(t, "hostcheck", "imagebuild")
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
-	}
-	const sealToken, wrong, first, second = "strongroom.seal.token", "hush-wrong", "hush-first", "hush-second"
+// secondToken is what the nodes use in the end, at their own cluster and at the seal.
+const secondToken = "hush-second"
+
+func (s *site) changeCredentials(t *testing.T) {
+	const sealToken, wrong, first, second = "strongroom.seal.token", "hush-wrong", "hush-first", secondToken
 	var printed string
 	imagebuild := func(succeeds bool, want string, arguments ...string) {
 		t.Helper()
-		cmd := exec.Command(programs+"/imagebuild", arguments...)
+		cmd := exec.Command(s.programs+"/imagebuild", arguments...)
 		cmd.Env = append(os.Environ(), nodeclient.FileVariable+"="+s.contextFiles[operator.Admin])
 		cmd.Stdin = commandtest.Agreeing(t)
 		out, err := cmd.CombinedOutput()

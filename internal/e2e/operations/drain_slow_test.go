@@ -20,15 +20,10 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-func TestNodeDrainsBeforeItsServerStops(t *testing.T) {
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
-	}
+func (s *site) drain(t *testing.T) {
 	active, standbys := s.roles()
 	i := standbys[0]
 	probes := s.probe(i)
@@ -73,8 +68,9 @@ func (s *site) probe(i int) *probes {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM)}, DisableKeepAlives: true}
 	client := &http.Client{Transport: transport, Timeout: 5 * time.Second}
 	p := &probes{}
+	ctx := s.t.Context()
 	go func() {
-		for range wait.Every(time.Second).Attempts(s.t.Context()) {
+		for range wait.Every(time.Second).Attempts(ctx) {
 			response, err := client.Get("https://" + host(i) + ":9810/healthz")
 			if err != nil {
 				continue

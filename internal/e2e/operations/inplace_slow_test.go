@@ -5,13 +5,14 @@ package operations
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/apiclient"
@@ -22,9 +23,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
+	"github.com/strongroom/strongroom/internal/testkit/writertest"
 )
 
 // rollOut upgrades the cluster in place. It is interrupted when a node reports a sentence that contains until.
@@ -57,38 +58,9 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	return rebooted, err
 }
 
-// keepWriting writes to one server after the other. finish stops that, and reads each acknowledged write.
-func (s *site) keepWriting() (finish func() int) {
-	ctx, stop := context.WithCancel(s.t.Context())
-	var writing sync.WaitGroup
-	var acknowledged []string
-	writing.Go(func() {
-		for i := 0; ctx.Err() == nil; i++ {
-			path := fmt.Sprint("strongroom/data/written/", i)
-			limited, cancel := context.WithTimeout(ctx, 5*time.Second)
-			if s.servers[i%3].Write(limited, path, token, map[string]any{"data": map[string]int{"i": i}}, nil) == nil {
-				acknowledged = append(acknowledged, path)
-			}
-			cancel()
-			time.Sleep(100 * time.Millisecond)
-		}
-	})
-	return func() int {
-		stop()
-		writing.Wait()
-		for _, path := range acknowledged {
-			eventually.Succeeds(s.t, path+" can be read", world.Patience, func() error { return s.servers[0].Read(s.t.Context(), path, token, nil) })
-		}
-		return len(acknowledged)
-	}
-}
-
-func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
-	s := newSlottedSite(t)
-	if s == nil {
-		return
-	}
-	before, finish := s.survey(false), s.keepWriting()
+func (s *site) rollOutInPlace(t *testing.T) {
+	before := s.survey(false)
+	writer := s.startWriter(t)
 	good, bad := world.NewUpgrade(t, "2.0", 6<<20), world.NewUpgrade(t, "3.0", 4<<20)
 
 	// The first run is interrupted while a node reboots, and the second one finishes its work.
@@ -109,7 +81,7 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 	}
 
 	for i := range 3 {
-		s.closeGate(i, bad)
+		s.machines[i].CloseGate(bad.RootHash)
 	}
 	active, _ = s.roles()
 	tried, err := s.rollOut(bad, "")
@@ -129,9 +101,14 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 				m.Result.Slots.Running, s.starts(i))
 		}
 	}
-	if n := finish(); n == 0 {
-		t.Error("no write was acknowledged")
-	} else {
-		s.Summary(fmt.Sprintf("all %d acknowledged writes can be read", n))
-	}
+	writer.Finish(t)
+}
+
+// startWriter turns to the next server after each failure.
+func (s *site) startWriter(t *testing.T) *writertest.Writer {
+	s.Write(s.servers[0], token, "sys/mounts/"+writertest.Engine, map[string]any{"type": "kv-v2"})
+	var turn atomic.Int32
+	return writertest.Start(t, writertest.Options{Pause: 100 * time.Millisecond, Connect: func() *api.Client {
+		return writertest.Direct("https://"+host(int(turn.Add(1))%3)+":8200", "", s.ca.PEM, string(token))
+	}})
 }

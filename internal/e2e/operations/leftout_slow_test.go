@@ -26,12 +26,9 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-// The members that were left out return first, and a firewall of the site keeps them from the recovered node's agent.
-func TestASecondClusterCannotOverwriteTheRecoveredNode(t *testing.T) {
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
-	}
+// outlastSecondCluster lets the members that were left out return first. A firewall of the site keeps them from the
+// recovered node's agent.
+func (s *site) outlastSecondCluster(t *testing.T) {
 	const recovered, afterRecovery = 0, "strongroom/data/after"
 	leftOut := []int{1, 2}
 	value := map[string]any{"data": map[string]string{"a": "b"}}
@@ -78,10 +75,7 @@ func TestASecondClusterCannotOverwriteTheRecoveredNode(t *testing.T) {
 const bucketAddress = world.Hub + ":9000"
 
 // useBucket gives the nodes a bucket for their backups.
-func useBucket(s *site, _ *world.Image, _ string) {
-	if s.credentials != nil {
-		return
-	}
+func useBucket(s *site) {
 	const sink = `sink "s3" {
     endpoint   = "https://` + bucketAddress + `"
     bucket     = "backups"
@@ -103,7 +97,7 @@ func useBucket(s *site, _ *world.Image, _ string) {
 
 // Two zones return while the recovered node is off, so only the bucket can tell their members about the recovery.
 func TestLeftOutMembersStayDownWithoutReachingAnother(t *testing.T) {
-	s := newSiteWith(t, servertest.Variable(), nil, useBucket)
+	s := newSite(t, servertest.Variable(), useBucket)
 	if s == nil {
 		return
 	}

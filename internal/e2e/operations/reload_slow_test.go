@@ -22,7 +22,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
@@ -74,11 +73,42 @@ func (s *site) requireReturn(nodes []*nodeclient.Node, wish nodeops.Reload, why 
 	s.requireWhole()
 }
 
-func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
+func (s *site) returnToOldFile(t *testing.T) {
+	_, standbys := s.roles()
+	i := standbys[0]
+	reload := func(as []*nodeclient.Node, p messages.ReloadParameters) error {
+		return s.turn(as[i:i+1], operator.Reload, func(messages.StopParameters) any { return p })
 	}
+	file := func(old, new string) messages.ReloadParameters {
+		return messages.ReloadParameters{Content: []byte(strings.Replace(config, old, new, 1))}
+	}
+	require := func(starts, notices int) {
+		t.Helper()
+		s.requireWhole()
+		if got := s.survey(false)[i].Result.Notices; s.starts(i) != starts || len(got) != notices {
+			t.Fatalf("the server has started %d times, with the notices %q; want %d and %d", s.starts(i), got, starts, notices)
+		}
+	}
+	must.NoError(s.t, reload(s.operator, messages.ReloadParameters{}))
+	s.requireError(reload(s.operator, file("", "")), operator.Forbidden, "only an admin")
+	s.requireError(reload(s.admin, file("raft {", "rafts {")), operator.Failed, "has returned to the previous node.hcl")
+	require(1, 0)
+	must.NoError(s.t, reload(s.admin, file(`monitoring    = [`, `monitoring    = ["10.99.0.2", `)))
+	require(1, 1)
+	must.NoError(s.t, reload(s.admin, file("multiplier = 3", "multiplier = 4")))
+	require(2, 1)
+	s.requireError(reload(s.admin, file(`mount_path = "transit/"`, `mount_path = "absent/"`)), operator.Failed, "has returned")
+	require(3, 1)
+	s.machines[i].Kill()
+	s.machines[i].Start()
+	require(4, 1)
+	must.NoError(s.t, reload(s.operator, messages.ReloadParameters{}))
+	require(4, 1)
+	must.NoError(s.t, reload(s.admin, messages.ReloadParameters{Forget: true}))
+	require(5, 0)
+}
+
+func (s *site) proveReloads(t *testing.T) {
 	edited := func(pairs ...string) nodeops.Reload {
 		return nodeops.Reload{Content: []byte(strings.NewReplacer(pairs...).Replace(config))}
 	}
@@ -113,16 +143,14 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 		}
 		return err
 	})
+	s.machines[standbys[1]].Start()
 }
 
-func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
-	}
+// changeCA leaves the nodes with the file fromFiles.
+func (s *site) changeCA(t *testing.T) {
 	next := certtest.NewCA(t, certtest.Today())
 	both := slices.Concat(s.ca.PEM, next.PEM)
-	nodes := s.nodesAs(operator.Admin, s.operators, &certtest.CA{PEM: both})
+	nodes := s.nodesAs(operator.Admin, &certtest.CA{PEM: both})
 	wish := nodeops.Reload{Content: []byte(fromFiles)}
 	_, standbys := s.roles()
 	i := standbys[0]
@@ -146,4 +174,5 @@ func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
 		must.NoError(s.t, errorOf(s.Reload(t.Context(), nodes, wish)))
 		s.requireCertificatesOf(step.issuer)
 	}
+	s.trust(next)
 }

@@ -14,16 +14,12 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-func TestSealThatFailsIsReportedAndAllowsOnlyItsRepair(t *testing.T) {
-	s := newSite(t, servertest.Variable())
-	if s == nil {
-		return
-	}
+// repairSeal follows changeCA and changeCredentials.
+func (s *site) repairSeal(t *testing.T) {
 	const problem = "cannot use its key transit/unseal at " + world.SealAddress
 	awaitFindings := func(fails bool) {
 		t.Helper()
@@ -38,15 +34,15 @@ func TestSealThatFailsIsReportedAndAllowsOnlyItsRepair(t *testing.T) {
 		}
 	}
 	reload := func(nodes []*nodeclient.Node, old, new string) error {
-		p := messages.ReloadParameters{Content: []byte(strings.Replace(config, old, new, 1))}
+		p := messages.ReloadParameters{Content: []byte(strings.Replace(fromFiles, old, new, 1))}
 		return s.turn(nodes, operator.Reload, func(messages.StopParameters) any { return p })
 	}
 	awaitFindings(false)
 
 	keys := vault.New(vault.Options{Address: world.SealAddress, CAs: certificates.Pool(s.SealCA), Timeout: time.Minute})
-	s.Write(keys, []byte(world.SealToken), "sys/remount", map[string]any{"from": "transit", "to": "moved"})
+	s.Write(keys, []byte(secondToken), "sys/remount", map[string]any{"from": "transit", "to": "moved"})
 	eventually.Succeeds(t, "the key has moved", world.Patience, func() error {
-		return keys.Read(t.Context(), "moved/keys/unseal", []byte(world.SealToken), nil)
+		return keys.Read(t.Context(), "moved/keys/unseal", []byte(secondToken), nil)
 	})
 	for i := range s.admin {
 		s.requireError(s.turn(s.admin[i:i+1], operator.Restart, nil), operator.Refused, problem)
