@@ -83,7 +83,8 @@ func (m *team) unwrapProvisionersToken() {
 	m.requireText(m.alice.Run(m.page.Step("vault unwrap")), "strongroom-provisioner")
 }
 
-// useRootToken takes the first and the last step of a change of the CA. TestRunbooks takes those in between.
+// useRootToken takes the first and the last step of a change of the CA. TestClusterThatWasStartedByHand takes those in
+// between.
 func (m *team) useRootToken() {
 	m.alice.Run(m.page.Step("generate-root start"))
 	m.alice.Run(m.page.Step("generate-root approve"))

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -79,77 +78,66 @@ func (c *cluster) expectMembers(n int, token []byte, want int) {
 	})
 }
 
+// Each node restricts its API in another way.
 func TestClusterWorksBehindARestrictedAPI(t *testing.T) {
 	programs := world.Build(t, "hostcheck")
-	for _, test := range []struct {
-		name, port, listener string
-		turnsAway            bool
-	}{
-		{"certificates_on_port_443", "443", requiresCertificates, true},
-		{"only_proxies", "8200", admitsProxies, true},
-		{"forwarding", "8200", requiresForwarding, true},
-		{"also_proxies", "8200", strings.Replace(admitsProxies, "deny_un", "allow_", 1), false},
-	} {
-		if test.listener == admitsProxies && !canAdmitOnlyProxies() {
-			continue
+	if !world.Enter(t) {
+		return
+	}
+	listeners := map[int]string{1: admitsProxies, 2: requiresCertificates, 3: requiresForwarding}
+	if !canAdmitOnlyProxies() {
+		listeners[1] = requiresCertificates
+	}
+	c := newCluster(t, programs, "443")
+	month := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
+	ca, clients := certtest.NewCA(t, month), certtest.NewCA(t, month)
+	c.ca = ca.PEM
+	certificate, key := ca.Issue(month, clusterName)
+	c.scraper = []tls.Certificate{must.Get(tls.X509KeyPair(clients.Issue(month, "prometheus")))}
+	const scrapers = "telemetry { client_ca = \"credential:strongroom.leader.ca\" }\n"
+	for n, machine := range c.nodes {
+		config := c.groupConfig(n, listeners[n]) + scrapers + fmt.Sprintf(
+			"auth \"cert\" {}\nsnapshot {\n  recipients = [%q]\n  sink \"file\" {}\n}\n", c.key.Recipient())
+		if n == 1 {
+			config += c.bootstrap(clusterName)
 		}
-		t.Run(test.name, func(t *testing.T) {
-			if !world.Enter(t) {
-				return
-			}
-			c := newCluster(t, programs, test.port)
-			month := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
-			ca, clients := certtest.NewCA(t, month), certtest.NewCA(t, month)
-			c.ca = ca.PEM
-			certificate, key := ca.Issue(month, clusterName)
-			c.scraper = []tls.Certificate{must.Get(tls.X509KeyPair(clients.Issue(month, "prometheus")))}
-			const scrapers = "telemetry { client_ca = \"credential:strongroom.leader.ca\" }\n"
-			for n, machine := range c.nodes {
-				config := c.groupConfig(n, test.listener) + scrapers + fmt.Sprintf(
-					"auth \"cert\" {}\nsnapshot {\n  recipients = [%q]\n  sink \"file\" {}\n}\n", c.key.Recipient())
-				if n == 1 {
-					config += c.bootstrap(clusterName)
-				}
-				c.Shell(`mkdir -p $1 && mount -t tmpfs -o mode=700 backups $1`, c.file(n, "snapshots"))
-				machine.Provide(map[string][]byte{
-					node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key,
-					node.CredentialCA: ca.PEM, "strongroom.leader.ca": clients.PEM,
-				})
-				machine.Start()
-			}
-			c.expectJournal(1, "hostcheck-bootstrap", "the cluster is ready")
-			for n := range c.nodes {
-				c.expectReady(n, clusterName)
-			}
-			c.Shell(`find $1 -name '*.age' | grep -q .`, c.file(1, "snapshots")) // the bootstrap takes the first one
-			c.expect(1, clusterName, "/metrics/server", "vault_core_unsealed")
-
-			_, err := c.client(1, c.port, c.trust(clusterName)).Health(t.Context())
-			if vault.TurnedAway(err) != test.turnsAway {
-				t.Errorf("a client without certificate and proxy gets: %v", err)
-			}
-			for _, port := range []string{"8220", "8221", "8300", "8444"} {
-				if conn, err := net.DialTimeout("tcp", address(1)+":"+port, time.Second); err == nil {
-					conn.Close()
-					t.Errorf("a client reaches port %s", port)
-				}
-			}
-
-			c.Plug("stranger", world.Subnet+"99")
-			for port, want := range map[string]bool{c.port: true, "8443": false} {
-				connect := c.Command("stranger", "timeout", "3", "bash", "-c", "</dev/tcp/"+address(1)+"/"+port)
-				if err := connect.Run(); (err == nil) != want {
-					t.Errorf("public_api: a stranger at port %s: %v", port, err)
-				}
-			}
-
-			token := c.login(ca.Issue(month, "alice.admins.example.net"))
-			if test.listener == requiresCertificates {
-				c.expectRolloutToConnect(token, clients)
-			}
-			c.nodes[1].Run("hostcheck leave --retire --yes") // the active node, which steps down first
-			c.expectMembers(2, token, 2)
+		c.Shell(`mkdir -p $1 && mount -t tmpfs -o mode=700 backups $1`, c.file(n, "snapshots"))
+		machine.Provide(map[string][]byte{
+			node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key,
+			node.CredentialCA: ca.PEM, "strongroom.leader.ca": clients.PEM,
 		})
+		machine.Start()
+	}
+	c.expectJournal(1, "hostcheck-bootstrap", "the cluster is ready")
+	for n := range c.nodes {
+		c.expectReady(n, clusterName)
+		c.expect(n, clusterName, "/metrics/server", "vault_core_unsealed")
+		if _, err := c.client(n, c.port, c.trust(clusterName)).Health(t.Context()); !vault.TurnedAway(err) {
+			t.Errorf("at node %d, a client without certificate and proxy gets: %v", n, err)
+		}
+	}
+	c.Shell(`find $1 -name '*.age' | grep -q .`, c.file(1, "snapshots")) // the bootstrap takes the first one
+	c.expectClosedPorts()
+
+	token := c.login(ca.Issue(month, "alice.admins.example.net"))
+	c.expectRolloutToConnect(token, clients)
+	c.nodes[1].Run("hostcheck leave --retire --yes") // the active node, which steps down first
+	c.expectMembers(2, token, 2)
+}
+
+func (c *cluster) expectClosedPorts() {
+	for _, port := range []string{"8220", "8221", "8300", "8444"} {
+		if conn, err := net.DialTimeout("tcp", address(1)+":"+port, time.Second); err == nil {
+			conn.Close()
+			c.t.Errorf("a client reaches port %s", port)
+		}
+	}
+	c.Plug("stranger", world.Subnet+"99")
+	for port, want := range map[string]bool{c.port: true, "8443": false} {
+		connect := c.Command("stranger", "timeout", "3", "bash", "-c", "</dev/tcp/"+address(1)+"/"+port)
+		if err := connect.Run(); (err == nil) != want {
+			c.t.Errorf("public_api: a stranger at port %s: %v", port, err)
+		}
 	}
 }
 

@@ -291,7 +291,7 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	if before != [3]int{720, 4000, 2160} {
 		t.Fatalf("the old servers give the lifetimes %v", before)
 	}
-	checkWrites := m.startWriter()
+	writer := m.startWriter()
 
 	plan := m.adopt()
 	m.remedy(plan, "roles")
@@ -341,7 +341,7 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	m.Summary(fmt.Sprintf("the rollout took %.0f s, with one interruption and one failed check", time.Since(began).Seconds()))
 
 	m.awaitVoters(m.new...)
-	checkWrites()
+	writer.Finish(t)
 	if after := m.lifetimes(longLived); after != before {
 		t.Errorf("the lifetimes have changed from %v to %v hours", before, after)
 	}

@@ -3,6 +3,7 @@
 package moving
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,9 +12,10 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -23,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
+	"github.com/strongroom/strongroom/internal/testkit/writertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -74,7 +77,7 @@ func (c *cluster) initialize() {
 	})
 	c.root, c.share = []byte(keys.Token), keys.Shares[0]
 	c.write("sys/storage/raft/autopilot/configuration", object{"server_stabilization_time": "1s"}, nil)
-	c.write("sys/mounts/kv", object{"type": "kv"}, nil)
+	c.write("sys/mounts/"+writertest.Engine, object{"type": "kv-v2"}, nil)
 }
 
 // active returns the host of the active node, or "".
@@ -178,40 +181,9 @@ func (c *cluster) join(host string) report.Join {
 	return d.Join
 }
 
-// startWriter writes until check is called, which fails the test if a write that was acknowledged is missing.
-func (c *cluster) startWriter() (check func()) {
-	ctx, stop := context.WithCancel(c.t.Context())
-	var (
-		acknowledged []string
-		longest      time.Duration
-		writing      sync.WaitGroup
-	)
-	writing.Go(func() {
-		host, last := "", time.Now()
-		for i := 0; ctx.Err() == nil; i++ {
-			time.Sleep(100 * time.Millisecond)
-			if host == "" {
-				host = c.active()
-				continue
-			}
-			limited, cancel := context.WithTimeout(ctx, 3*time.Second)
-			if key := fmt.Sprint(i); c.clients[host].Write(limited, "kv/"+key, c.root, object{"n": i}, nil) == nil {
-				acknowledged, longest, last = append(acknowledged, key), max(longest, time.Since(last)), time.Now()
-			} else {
-				host = ""
-			}
-			cancel()
-		}
-	})
-	return func() {
-		stop()
-		writing.Wait()
-		var stored struct{ Data struct{ Keys []string } }
-		c.read("kv?list=true", &stored)
-		lost := slices.DeleteFunc(slices.Clone(acknowledged), func(key string) bool { return slices.Contains(stored.Data.Keys, key) })
-		if len(lost) > 0 || len(acknowledged) == 0 {
-			c.t.Errorf("of %d writes, these are lost: %v", len(acknowledged), lost)
-		}
-		c.Summary(fmt.Sprintf("%d writes were acknowledged, %d are lost; the longest pause was %.1f s", len(acknowledged), len(lost), longest.Seconds()))
-	}
+// startWriter writes to the active node.
+func (c *cluster) startWriter() *writertest.Writer {
+	return writertest.Start(c.t, writertest.Options{Pause: 200 * time.Millisecond, Connect: func() *api.Client {
+		return writertest.Direct("https://"+cmp.Or(c.active(), c.hosts[0])+":8200", "", c.ca.PEM, string(c.root))
+	}})
 }

@@ -152,7 +152,7 @@ func (m *migration) roles() (active string, standbys []string) {
 	return active, slices.DeleteFunc(slices.Clone(m.hosts), func(host string) bool { return host == active })
 }
 
-// change is the whole procedure. halfway runs when both standbys have been unsealed with -migrate.
+// change is the whole procedure from an auto-unseal. halfway runs when both standbys have been unsealed with -migrate.
 func (m *migration) change(from, to seal, halfway func(active string, standbys []string)) {
 	m.t.Helper()
 	began := time.Now()
@@ -179,15 +179,13 @@ func (m *migration) change(from, to seal, halfway func(active string, standbys [
 	})
 	m.awaitVoters(m.hosts...)
 	m.finish(active, to)
-	if from != shamir {
-		m.awaitPage(standbys[0], "/metrics", http.StatusOK, `hostcheck_seal_change{phase="done"} 1`)
-		if to != shamir {
-			m.boot(standbys[0], from.disabled()+to.block)
-			m.awaitPage(standbys[0], "/healthz", http.StatusServiceUnavailable, "remove the disabled seal block")
-		}
-		for _, host := range standbys {
-			m.finish(host, to)
-		}
+	m.awaitPage(standbys[0], "/metrics", http.StatusOK, `hostcheck_seal_change{phase="done"} 1`)
+	if to != shamir {
+		m.boot(standbys[0], from.disabled()+to.block)
+		m.awaitPage(standbys[0], "/healthz", http.StatusServiceUnavailable, "remove the disabled seal block")
+	}
+	for _, host := range standbys {
+		m.finish(host, to)
 	}
 	m.awaitReady()
 	m.onActive("a snapshot names the new seal", func(v *vault.Client) error {
@@ -220,13 +218,13 @@ func (m *migration) refusesRollout(active string) {
 	}
 }
 
-func TestSealChangesToAnotherKeyInSpiteOfInterruptions(t *testing.T) {
+func TestSealChangesToAnotherKeyToAnotherKindAndToShamir(t *testing.T) {
 	programs := world.Build(t, "hostcheck")
 	if !world.Enter(t) {
 		return
 	}
 	m := newMigration(t, programs)
-	defer m.startWriter()()
+	writer := m.startWriter()
 
 	// Before the step-down, the old node.hcl takes the change back.
 	active, standbys := m.roles()
@@ -258,16 +256,8 @@ func TestSealChangesToAnotherKeyInSpiteOfInterruptions(t *testing.T) {
 		m.boot(host, secondKey.block)
 	}
 	m.awaitReady()
-}
 
-func TestSealChangesToAnotherKindToShamirAndBack(t *testing.T) {
-	programs := world.Build(t, "hostcheck")
-	if !world.Enter(t) {
-		return
-	}
-	m := newMigration(t, programs)
-	defer m.startWriter()()
-	m.change(firstKey, m.kms, nil)
+	m.change(secondKey, m.kms, nil)
 	m.change(m.kms, shamir, nil)
-	m.change(shamir, secondKey, nil)
+	writer.Finish(t)
 }

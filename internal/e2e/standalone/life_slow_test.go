@@ -4,6 +4,7 @@ package standalone
 
 import (
 	"encoding/base64"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,30 +29,63 @@ func TestLifeOfAClusterThatNeedsNothingElse(t *testing.T) {
 	if s == nil {
 		return
 	}
+	s.describe()
 	s.bootstrap()
+	s.requireCleanBoots()
+	s.renew()
+	s.awaitNothingDue()
+	s.renewUnattended()
+	s.addNames()
+
 	s.cutPower()
 	s.restorePower()
 	s.unseal(3, s.bob, s.carol)
 	root := s.generateRoot()
-	s.server(root).Write(t, "sys/mounts/proof", map[string]string{"type": "kv"}, nil)
-	s.server(root).Write(t, "proof/written", map[string]string{"before": "the rekey"}, nil)
+	s.firstServer(root).Write(t, "sys/mounts/proof", map[string]string{"type": "kv"}, nil)
+	s.firstServer(root).Write(t, "proof/written", map[string]string{"before": "the rekey"}, nil)
 	archive := s.backUp()
 
 	s.interruptRekey(root)
 	s.replaceCarol()
-	s.alice.does("certificate renew --all --yes")
-	s.alice.does("node status", "standby")
+	s.renew()
 	s.startAfterExpiry()
 	s.requireData(root)
-	s.requireNoShareInTheJournals()
+	s.requireNoSecretInTheJournals()
 	s.restore(archive)
 	s.requireData(root)
+}
+
+// describe writes the nodes' files, which need no key of a node.
+func (s *site) describe() {
+	config := fmt.Sprintf(configFormat, "", s.alice.key) + world.IssuerBlock(balancer)
+	s.write("node.hcl", config)
+	s.write("first.hcl", config+fmt.Sprintf(bootstrapBlock, s.alice.key, s.bob.key, s.carol.key))
+	if strings.Contains(s.alice.does("node check first.hcl"), node.CredentialKey) {
+		s.t.Error("node check asks for a key")
+	}
+	s.alice.does("node seed first.hcl --output seed.iso --credential strongroom.tls.ca=ca/ca.pem" +
+		" --credential strongroom.operator.ca=operators/operator-ca.crt")
+	s.image.RenewOften()
+	for _, m := range s.machines {
+		m.Provide(map[string][]byte{node.CredentialConfig: []byte(config)})
+	}
+}
+
+func (s *site) requireCleanBoots() {
+	for i, m := range s.machines {
+		if journal := m.Journal("--unit=hostcheck*"); strings.Contains(journal, "Failed with result") {
+			s.t.Errorf("a unit has failed in the first boot of %s:\n%s", host(i), journal)
+		}
+	}
 }
 
 func (s *site) bootstrap() {
 	s.machines[0].Provide(map[string][]byte{node.CredentialConfig: s.read("first.hcl")})
 	s.alice.addContext("admin", 3)
-	s.alice.does(s.enrol(0, 1, 2))
+	sign := s.enrol(0, 1, 2)
+	s.alice.does("node context trust " + host(0) + " " + s.machines[0].AwaitRequest())
+	s.alice.does("node status --node "+host(0), node.SignCommand)
+	s.alice.does(sign)
 	eventually.True(s.t, "the bootstrap has finished", world.Patience, func() bool {
 		return strings.Contains(s.machines[0].Journal("--unit=hostcheck-bootstrap"), "the cluster is ready")
 	})
@@ -59,7 +93,7 @@ func (s *site) bootstrap() {
 	s.carol.addContext("holder", 3)
 	s.dave.addContext("holder", 3)
 	s.alice.does("shares fetch", "Saved the share of alice", "Saved the provisioner's token")
-	s.server(s.alice.does("shares print provisioner")).Write(s.t, "sys/wrapping/unwrap", struct{}{}, nil)
+	s.firstServer(s.alice.does("shares print provisioner")).Write(s.t, "sys/wrapping/unwrap", struct{}{}, nil)
 	s.bob.does("shares fetch", "Saved the share of bob")
 	s.alice.does("node status", "carol")
 	s.await(2, "sealed")
@@ -102,7 +136,7 @@ func (s *site) interruptRekey(root string) {
 	s.alice.does(withoutCarol)
 	s.alice.does("rekey approve --yes")
 	s.bob.does("rekey approve --yes", "1 of 2 proofs")
-	s.server(root).Write(s.t, "sys/step-down", nil, nil)
+	s.firstServer(root).Write(s.t, "sys/step-down", nil, nil)
 	eventually.True(s.t, "the rekey has ended", world.Patience, func() bool {
 		out, _ := s.dave.command("rekey status").Output()
 		return strings.Contains(string(out), "The shares of the bootstrap are valid")
@@ -114,7 +148,7 @@ func (s *site) interruptRekey(root string) {
 // replaceCarol rekeys while one member is off.
 func (s *site) replaceCarol() {
 	absent := s.machines[0]
-	if s.server("").Health(s.t, "") == http.StatusOK {
+	if s.firstServer("").Health(s.t, "") == http.StatusOK {
 		absent = s.machines[1]
 	}
 	absent.Kill()
@@ -143,10 +177,14 @@ func (s *site) startAfterExpiry() {
 	}
 	s.restorePower()
 	s.await(3, "sealed")
+	starts := s.starts()
 	s.alice.does("node status", "expired")
+	s.shows("node status", "do not pass: tls-certificate-valid")
+	s.alice.cannot("certificate renew --all --yes", node.SignCommand)
 	s.alice.does("certificate sign ca --yes")
 	s.carol.cannot("unseal --yes", "3 of 3 nodes failed", "a rekey has replaced it")
 	s.unseal(3, s.bob, s.dave)
+	s.requireStarts(starts)
 }
 
 // restore follows the manual, on new machines.
@@ -157,7 +195,7 @@ func (s *site) restore(archive string) {
 	}
 	s.alice.does(s.enrol(0))
 	s.await(1, "uninitialized")
-	temporary := s.server("")
+	temporary := s.firstServer("")
 	temporary.Activate(s.t)
 	first := " --yes --node " + host(0)
 	s.alice.environment = append(s.alice.environment, "VAULT_ADDR=https://"+host(0)+":8200", "VAULT_CACERT=ca/ca.pem", "VAULT_TOKEN="+temporary.Token)
@@ -173,11 +211,16 @@ func (s *site) restore(archive string) {
 
 func (s *site) requireData(token string) {
 	eventually.Succeeds(s.t, "the secret can be read", world.Patience, func() error {
-		return s.server(token).Try(http.MethodGet, "proof/written", nil, nil)
+		return s.firstServer(token).Try(http.MethodGet, "proof/written", nil, nil)
 	})
 }
 
-func (s *site) requireNoShareInTheJournals() {
+func (s *site) requireNoSecretInTheJournals() {
+	for i, m := range s.machines {
+		if strings.Contains(m.Journal(), "PRIVATE KEY") {
+			s.t.Errorf("the journal of %s contains a key", host(i))
+		}
+	}
 	files := must.Get(filepath.Glob(s.directory + "/bob/.config/strongroom/shares/prod/unseal-bob-*.json"))
 	if len(files) != 3 {
 		s.t.Fatalf("bob has %v, want the shares of the bootstrap and of two rekeys", files)

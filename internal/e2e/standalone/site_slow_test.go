@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,14 +27,18 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-const config = `cluster { name = "prod" }
+// balancer is the name of a load balancer that does not exist.
+const balancer = "vault.example.net"
+
+// configFormat takes the entries of egress, and the recipient of the backups.
+const configFormat = `cluster { name = "prod" }
 api_addr     = "https://{{ GetInterfaceIP \"eth0\" }}:8200"
 cluster_addr = "https://{{ GetInterfaceIP \"eth0\" }}:8201"
 firewall {
   api_clients   = ["10.99.0.1"]
   cluster_peers = ["10.99.0.0/24"]
   monitoring    = ["10.99.0.1"]
-  egress        = []
+  egress        = [%s]
 }
 join {
   leader { address = "https://10.99.0.11:8200" }
@@ -43,9 +48,6 @@ join {
 raft { performance_multiplier = 3 }
 operator { clients = ["10.99.0.1"] }
 auth "cert" {}
-tls {
-  issuer "cluster" { names = ["vault.example.net"] }
-}
 snapshot {
   recipients = [%q]
   sink "file" {}
@@ -76,6 +78,7 @@ type site struct {
 	*world.World
 	t                       *testing.T
 	programs, directory     string
+	image                   *world.Image
 	machines                []*world.Node
 	root                    *certtest.CA
 	alice, bob, carol, dave *person
@@ -106,14 +109,10 @@ func newSite(t *testing.T) *site {
 	s.alice.does("certificate issue ca --login alice.glass.example.net --output glass.pem")
 	s.alice.does("certificate create-operator-ca operators")
 	s.root = certtest.LoadCA(t, s.read("ca/ca.pem"), s.read("ca/ca-key.pem"))
-	s.write("node.hcl", fmt.Appendf(nil, config, s.alice.key))
-	s.write("first.hcl", fmt.Appendf(s.read("node.hcl"), bootstrapBlock, s.alice.key, s.bob.key, s.carol.key))
-	s.alice.does("node check --quiet first.hcl")
-	image := s.NewImage(programs+"/hostcheck", server)
+	s.image = s.NewImage(programs+"/hostcheck", server)
 	for i := range 3 {
-		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), image, 512)
-		m.Provide(map[string][]byte{node.CredentialConfig: s.read("node.hcl"), node.CredentialCA: s.root.PEM,
-			node.CredentialOperatorCA: s.read("operators/operator-ca.crt")})
+		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), s.image, 512)
+		m.Provide(map[string][]byte{node.CredentialCA: s.root.PEM, node.CredentialOperatorCA: s.read("operators/operator-ca.crt")})
 		s.machines = append(s.machines, m)
 	}
 	return s
@@ -123,10 +122,10 @@ func (s *site) read(name string) []byte {
 	return must.Get(os.ReadFile(filepath.Join(s.directory, name)))
 }
 
-func (s *site) write(name string, content []byte) {
+func (s *site) write(name, content string) {
 	path := filepath.Join(s.directory, name)
 	must.NoError(s.t, os.MkdirAll(filepath.Dir(path), 0o700))
-	must.NoError(s.t, os.WriteFile(path, content, 0o600))
+	must.NoError(s.t, os.WriteFile(path, []byte(content), 0o600))
 }
 
 func (s *site) newPerson(name string) *person {
@@ -136,7 +135,7 @@ func (s *site) newPerson(name string) *person {
 func (p *person) withAgeKey() *person {
 	key := must.Get(agekey.Generate())
 	p.key = key.Recipient().String()
-	p.write(p.name+"/key.txt", []byte(key.String()))
+	p.write(p.name+"/key.txt", key.String())
 	p.environment = append(p.environment, "STRONGROOM_IDENTITY="+p.name+"/key.txt")
 	return p
 }
@@ -145,9 +144,16 @@ func (p *person) withSSHKey() *person {
 	public, private, err := ed25519.GenerateKey(nil)
 	must.NoError(p.t, err)
 	p.key = strings.TrimSpace(string(ssh.MarshalAuthorizedKey(must.Get(ssh.NewPublicKey(public))))) + " " + p.name + "@laptop"
-	p.write(p.name+".pub", []byte(p.key+"\n"))
-	p.write(p.name+"/.ssh/id_ed25519", pem.EncodeToMemory(must.Get(ssh.MarshalPrivateKey(private, ""))))
+	p.write(p.name+".pub", p.key+"\n")
+	p.write(p.name+"/.ssh/id_ed25519", string(pem.EncodeToMemory(must.Get(ssh.MarshalPrivateKey(private, "")))))
 	return p
+}
+
+// with returns another shell of the person, which has further variables of the form NAME=VALUE.
+func (p *person) with(variables ...string) *person {
+	other := *p
+	other.environment = slices.Concat(p.environment, variables)
+	return &other
 }
 
 func (p *person) addContext(role string, nodes int) {
@@ -245,7 +251,7 @@ func (s *site) unseal(count int, one, other *person) {
 	s.await(3, "ready")
 }
 
-func (s *site) server(token string) *servertest.Client {
+func (s *site) firstServer(token string) *servertest.Client {
 	c := servertest.NewClient("https://"+host(0)+":8200", s.root.PEM)
 	c.Token = token
 	return c
