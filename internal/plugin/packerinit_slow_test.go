@@ -10,9 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -21,19 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-// makeRelease makes a release of this checkout for this platform, and returns the directory of its files. The version is greater than any that
-// a template asks for.
-func makeRelease(t *testing.T, env ...string) string {
-	t.Helper()
-	dist := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "../../tools/release", dist)
-	cmd.Env = append(append(os.Environ(), "VERSION=9.8.7", "PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH), env...)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("tools/release: %v\n%s", err, out)
-	}
-	return dist
-}
 
 // forge stands in for GitHub: its API and the downloads of one release of one repository. Packer reaches it through a
 // proxy, and trusts its CA certificate; both are set in the environment.
@@ -80,14 +65,9 @@ func forge(t *testing.T, repository, tag, assets string) (environment []string) 
 	return []string{"HTTPS_PROXY=" + proxy.URL, "https_proxy=" + proxy.URL, "NO_PROXY=", "no_proxy=", "SSL_CERT_FILE=" + authority, "PACKER_GITHUB_API_TOKEN="}
 }
 
-// From a release to an image, as a user does it: packer init, packer build; nothing names hostcheck.
-func TestPackerInit(t *testing.T) {
+// initAndBake goes from a release to an image as a user does, with a template that does not name hostcheck.
+func initAndBake(t *testing.T, dist string) {
 	w := plugintest.New(t)
-	dist := makeRelease(t)
-	want := "hostcheck-9.8.7-1.aarch64.rpm hostcheck-9.8.7-1.x86_64.rpm hostcheck_9.8.7_amd64.deb hostcheck_9.8.7_arm64.deb imagebuild_9.8.7_linux_amd64.zip packer-plugin-strongroom_v9.8.7_SHA256SUMS packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64.zip strongroom_9.8.7_linux_amd64.tar.gz"
-	if got := plugintest.Entries(t, dist); got != want {
-		t.Errorf("the release has %q, want %q", got, want)
-	}
 	online := forge(t, "strongroom/packer-plugin-strongroom", "v9.8.7", dist)
 	for name, g := range generations() {
 		if name == "gob" {
@@ -123,8 +103,11 @@ packer {
 			if got, want := plugintest.Entries(t, installed), "packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64 packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64_SHA256SUM"; got != want {
 				t.Errorf("packer init installed %q, want %q", got, want)
 			}
+			if name != "protobuf" {
+				return // TestChain bakes with the other Packer.
+			}
 			build := w.Command(t, dir, "build", ".")
-			build.Env = append(build.Env, "PATH=/usr/sbin:/usr/bin:/sbin:/bin")
+			build.Env = append(build.Env, systemPath)
 			if _, code := plugintest.Run(t, build); code != 0 {
 				t.Errorf("packer build: exit status %d", code)
 			}

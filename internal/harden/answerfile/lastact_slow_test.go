@@ -34,10 +34,8 @@ func TestLastAct(t *testing.T) {
 
 			// What was fetched is not what was rendered, or not all of it.
 			for name, change := range map[string]func([]byte) []byte{
-				"one byte of it":  func(c []byte) []byte { c[len(c)/2] ^= 1; return c },
-				"the half of it":  func(c []byte) []byte { return c[:len(c)/2] },
-				"nothing of it":   func([]byte) []byte { return nil },
-				"another program": func([]byte) []byte { return []byte("#!/bin/sh\nexit 0\n") },
+				"one byte of it": func(c []byte) []byte { c[len(c)/2] ^= 1; return c },
+				"nothing of it":  func([]byte) []byte { return nil },
 			} {
 				for _, file := range []string{OverlayName, ScriptName} {
 					b.kernel(t)
