@@ -11,7 +11,7 @@
 //   - clocktest lets years pass for copies of Go programs.
 //   - tooltest provides the pinned programs of other projects.
 //
-// The other packages provide larger surroundings (world, stockdebian, vmcluster, operatortest), run particular programs
+// The other packages provide larger surroundings (world, stockdebian, operatortest), run particular programs
 // (moto, promtest, terraform), read the manual (docstest) or the source (sourcetest), or organize the suites
 // (benchtest, platformtest, testsuite, vmlimit).
 package testkit

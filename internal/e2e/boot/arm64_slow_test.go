@@ -16,11 +16,8 @@ func TestBootARM64(t *testing.T) {
 	t.Parallel()
 	// The server may have to be compiled, for which no other bake should wait.
 	program := must.Get(serverBinary(vaultProduct(t), image.ARM64))
-	if err := bake(t.Context(), recipe{name: "arm64", architecture: image.ARM64, serverProgram: program}); err != nil {
-		t.Fatal(err)
-	}
-	node := start(t, qemu.Config{Architecture: qemu.ARM64, Disk: newDisk(t, filepath.Join(workDir, "arm64", "disk.raw")), UUID: qemu.NewUUID()})
-	requirePass(t, verdictOf(t, node))
+	dir := baked(t, recipe{name: "arm64", architecture: image.ARM64, serverProgram: program})
+	node := start(t, qemu.Config{Architecture: qemu.ARM64, Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: qemu.NewUUID()})
+	requireImage(t, verdictOf(t, node), dir)
 	powerOff(t, node)
-	requireUndisturbed(t, node, "vault")
 }

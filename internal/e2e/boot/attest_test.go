@@ -11,29 +11,24 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // requireAttested verifies the attestation of a running node against the measurements of its bake, and that manipulated ones fail.
 func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), answerTimeout)
 	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
 	status, body, err := node.Get(ctx, imagelab.PortTelemetry, "/attest?nonce="+nonce.String())
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("/attest: status %d, error %v: %s", status, err, body)
-	}
-	if keep := os.Getenv("STRONGROOM_KEEP"); keep != "" {
-		if err := os.WriteFile(filepath.Join(keep, "attestation.json"), body, 0o600); err != nil {
-			t.Fatal(err)
-		}
 	}
 	parse := func() *attest.Document {
 		d, err := attest.Parse(body)
@@ -42,15 +37,10 @@ func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 		}
 		return d
 	}
-	text, err := os.ReadFile(filepath.Join(imageDir, measure.FileName))
-	if err != nil {
-		t.Fatal(err)
-	}
-	statement, err := measure.Parse(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if node.Config().SecureBoot == nil {
+	statement := measurementsOf(imageDir)
+	trusted := node.Config().SecureBoot
+	hasOnlyTheBundle := trusted != nil && bytes.Equal(trusted.DB, enrolled(t, imageDir).DB)
+	if !hasOnlyTheBundle {
 		for i := range statement.Kernels {
 			statement.Kernels[i].Firmware = nil // PCR 7 is expected of a firmware that has enrolled the bundle
 		}
@@ -106,4 +96,9 @@ func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 	} else if again, err := attest.Parse(body); err != nil || again.Key.PEM != parse().Key.PEM {
 		t.Errorf("the second response has another key; error %v", err)
 	}
+}
+
+// measurementsOf reads the PCRs that the bake has calculated for the image in a directory.
+func measurementsOf(dir string) measure.Statement {
+	return must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(dir, measure.FileName)))))
 }

@@ -5,15 +5,10 @@ package boot
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -24,12 +19,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
-	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // workDir holds what the tests of this package bake; the images go with it.
@@ -47,52 +39,28 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// finished is the image under test: the one in $STRONGROOM_IMAGE (as `make image` leaves it),
-// or one baked now.
-func finished(t testing.TB) (dir string, manifest *image.Result) {
-	t.Helper()
-	dir = os.Getenv("STRONGROOM_IMAGE")
-	if dir == "" {
-		if err := plain(); err != nil {
-			t.Fatal(err)
-		}
-		dir = filepath.Join(workDir, "plain")
-	}
-	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir, manifest
-}
-
-var plain = sync.OnceValue(func() error {
+// plain bakes the image with the default parameters and the example plugin, once for all tests, and returns its directory.
+var plain = sync.OnceValues(func() (string, error) {
 	plugin, err := tool(os.Environ(), "vault-plugin-example")
 	if err != nil {
-		return err
+		return "", err
 	}
-	return bake(context.Background(), recipe{name: "plain", plugin: plugin, formats: []string{image.FormatRaw, image.FormatNetboot}})
+	r := recipe{name: "plain", plugin: plugin}
+	return r.dir(), bake(context.Background(), r)
 })
 
-// withChosenServer returns an image with the server that `make test SERVER=…` selects.
-func withChosenServer(t testing.TB) (dir string) {
+// baked bakes an image, and returns its directory.
+func baked(t *testing.T, r recipe) string {
 	t.Helper()
-	if servertest.Variable() == servertest.Vault || os.Getenv("STRONGROOM_IMAGE") != "" {
-		dir, _ = finished(t)
-		return dir
-	}
-	chosen := recipe{name: "chosen", server: servertest.Product().ID, serverProgram: servertest.Program(t)}
-	must.NoError(t, bake(t.Context(), chosen))
-	return filepath.Join(workDir, chosen.name)
+	must.NoError(t, bake(t.Context(), r))
+	return r.dir()
 }
 
-// variant bakes an image that is as it should be but for some files. It is sealed like any
-// other: what the node finds was there when its verity tree was made.
-func variant(t testing.TB, name string, drift ...overlay.Fragment) (disk string) {
+func manifestOf(t *testing.T, dir string) *image.Result {
 	t.Helper()
-	if err := bake(t.Context(), recipe{name: name, drift: drift}); err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(workDir, name, "disk.raw")
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	must.NoError(t, err)
+	return manifest
 }
 
 // One bake at a time: it wants every core and a file system in memory.
@@ -119,8 +87,10 @@ type recipe struct {
 	blockSize     int64         // default 512
 	slotSize      int64         // default: one slot
 	secureBoot    *secureboot.Identity
-	policyKey     *measure.PolicyKey
 }
+
+// dir is where the bake puts the image.
+func (r recipe) dir() string { return filepath.Join(workDir, r.name) }
 
 func bake(ctx context.Context, r recipe) error {
 	baking.Lock()
@@ -236,94 +206,7 @@ func assemble(r recipe) (*image.Assembly, error) {
 		ShipsLogs: parameters[baseline.LogShipping] == baseline.JournalUpload, Name: "strongroom", Version: cmp.Or(r.version, "0.0.0-"+r.name), Distribution: distribution, Architecture: architecture, Hardware: r.platform == "metal",
 		Overlay: tree, Packages: r.packages, Binaries: programs, Formats: formats, Netboot: r.netboot, DataSize: 2 << 30, BlockSize: r.blockSize,
 		SlotSize: r.slotSize, Profile: product.ID + "/" + compiled.Profile.Platform, Parameters: compiled.Profile.Parameters,
-		SecureBoot: cmp.Or(r.secureBoot, &sign.image), PolicyKey: cmp.Or(r.policyKey, &sign.policy),
-		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: filepath.Join(workDir, r.name), CacheDir: filepath.Join(cache, "image"),
+		SecureBoot: cmp.Or(r.secureBoot, &sign.image), PolicyKey: &sign.policy,
+		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: r.dir(), CacheDir: filepath.Join(cache, "image"),
 	}, testLog())
-}
-
-// serverBinary is the server's program as `make image` takes it. For arm64 it is built once, from the same sources.
-func serverBinary(p server.Product, architecture string) (string, error) {
-	if architecture != runtime.GOARCH {
-		return foreignVault(architecture)
-	}
-	if p.ID == "openbao" {
-		path := os.Getenv("OPENBAO_BINARY")
-		if path == "" {
-			return "", errors.New("OPENBAO_BINARY is not set")
-		}
-		return path, nil
-	}
-	if path := os.Getenv("VAULT_BINARY"); path != "" {
-		return path, nil
-	}
-	path, err := exec.Command("../../../tools/build", "--path", "vault").Output()
-	if err != nil {
-		return "", fmt.Errorf("cannot tell where Vault lies: %w", err)
-	}
-	return strings.TrimSpace(string(path)), nil
-}
-
-// foreignVault cross-builds Vault into a cache of its own, which takes ten minutes the first time.
-func foreignVault(architecture string) (string, error) {
-	cache, err := image.UserCache()
-	if err != nil {
-		return "", err
-	}
-	environment := append(os.Environ(), "GOARCH="+architecture, "STRONGROOM_CACHE="+filepath.Join(cache, architecture), "PREBUILT=")
-	return tool(environment, "vault")
-}
-
-// tool builds a program with tools/build, unless it is in the cache, and returns its path.
-func tool(environment []string, name string) (_ string, err error) {
-	var path []byte
-	for _, arguments := range [][]string{{name}, {"--path", name}} {
-		build := exec.Command("../../../tools/build", arguments...)
-		build.Env, build.Stderr = environment, os.Stderr
-		if path, err = build.Output(); err != nil {
-			return "", fmt.Errorf("cannot build %s: %w", name, err)
-		}
-	}
-	return strings.TrimSpace(string(path)), nil
-}
-
-// hostcheck is the agent as it is in the working tree.
-func hostcheck(architecture string) (string, error) {
-	if architecture == image.ARM64 {
-		return hostcheckARM64()
-	}
-	return hostcheckAMD64()
-}
-
-var (
-	hostcheckAMD64 = sync.OnceValues(func() (string, error) { return buildHostcheck(image.AMD64) })
-	hostcheckARM64 = sync.OnceValues(func() (string, error) { return buildHostcheck(image.ARM64) })
-)
-
-func buildHostcheck(architecture string) (string, error) {
-	tooltest.DependOnTree()
-	path := filepath.Join(workDir, "hostcheck-"+architecture)
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "./cmd/hostcheck")
-	build.Dir = "../../.."
-	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+architecture)
-	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build hostcheck: %w: %s", err, output)
-	}
-	return path, nil
-}
-
-func testLog() *slog.Logger {
-	level := slog.LevelInfo
-	if os.Getenv("STRONGROOM_DEBUG") != "" {
-		level = slog.LevelDebug
-	}
-	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
-}
-
-func vaultProduct(t testing.TB) server.Product {
-	t.Helper()
-	product, err := server.Find("vault")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return product
 }

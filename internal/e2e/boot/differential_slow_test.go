@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,8 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
-	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // compared are units that the catalogue makes hostcheck look at: all of them whole but chrony's, which it knows by its state.
@@ -26,89 +23,28 @@ var compared = []string{
 	"vault.service", "strongroom-kernel-lock.service", "acpid.service", "systemd-journald.service", "systemd-udevd.service", "chrony.service",
 }
 
-// differentialUnit has the distribution's own programs say what hostcheck says too, one after the other on a
-// node that has come to rest.
-func differentialUnit() string {
-	const dir = "/var/lib/hostcheck/differential"
-	return `[Unit]
-After=vault.service hostcheck.service
+// takeReadings records what hostcheck reads, and what the distribution's own programs show in the same minute.
+var takeReadings = script{"take-readings", `hostcheck capture --stage run --output "$PWD/capture.json"
+findmnt --json --list --task 1 --output TARGET,FSTYPE,MAJ:MIN,OPTIONS >findmnt
+sysctl --all >sysctl 2>/dev/null || true
+nft --json list ruleset >nft.json
+nft list ruleset >nft
+for unit in ` + strings.Join(compared, " ") + `; do systemctl show --all $unit >$unit; done
+for disk in /run/udev/watch/b*; do udevadm info --query=name /dev/block/${disk##*/b}; done >watched
+journalctl --dmesg >kernel
+`}
 
-[Service]
-Type=oneshot
-ExecStartPre=/usr/bin/sleep 20
-ExecStart=/usr/bin/mkdir -p ` + dir + `
-ExecStart=/usr/bin/hostcheck capture --stage run --output ` + dir + `/capture.json
-ExecStart=/usr/bin/sh -c 'findmnt --json --list --task 1 --output TARGET,FSTYPE,MAJ:MIN,OPTIONS >` + dir + `/findmnt'
-ExecStart=/usr/bin/sh -c 'sysctl --all >` + dir + `/sysctl 2>/dev/null || true'
-ExecStart=/usr/bin/sh -c 'nft --json list ruleset >` + dir + `/nft.json && nft list ruleset >` + dir + `/nft'
-ExecStart=/usr/bin/sh -c 'for u in ` + strings.Join(compared, " ") + `; do systemctl show --all $u >` + dir + `/$u; done'
-ExecStart=/usr/bin/sh -c 'for d in /run/udev/watch/b*; do udevadm info --query=name /dev/block/$${d##*/b}; done >` + dir + `/watched'
-ExecStart=/usr/bin/sh -c 'journalctl --dmesg >` + dir + `/kernel'
-ExecStart=/usr/bin/sync
-ExecStart=/usr/bin/sh -c 'echo "differential: done" >/dev/console'
-`
-}
-
-// leftOnVar reads what a node that was switched off has left on its partition var.
-func leftOnVar(t *testing.T, disk *qemu.Disk) func(path string) []byte {
-	t.Helper()
-	raw := filepath.Join(t.TempDir(), "used.raw")
-	output(t, "qemu-img", "convert", "-O", "raw", disk.Path, raw)
-	partition := fmt.Sprintf("%s?offset=%d", raw, partition(t, raw, "strongroom-var"))
-	return func(path string) []byte {
-		t.Helper()
-		file := filepath.Join(t.TempDir(), filepath.Base(path))
-		output(t, "debugfs", "-R", "dump "+path+" "+file, partition)
-		content, err := os.ReadFile(file)
-		if err != nil || len(content) == 0 {
-			t.Fatalf("%s: %d bytes, %v", path, len(content), err)
-		}
-		return content
-	}
-}
-
-// TestBootedNode looks at one running node in two ways. What hostcheck reads there is compared with what sysctl, findmnt, systemctl and nft
-// show in the same minute: nobody logs in, a unit writes both, and the test takes them from the node's disk. And then its
-// certificate is renewed.
-func TestBootedNode(t *testing.T) {
-	t.Parallel()
-	if err := bake(t.Context(), recipe{name: "differential", packages: []string{"procps"}, drift: []overlay.Fragment{
-		overlay.File("/usr/lib/systemd/system/differential.service", differentialUnit()),
-		overlay.Symlink("/usr/lib/systemd/system/multi-user.target.wants/differential.service", "../differential.service"),
-		fastRenewal,
-	}}); err != nil {
-		t.Fatal(err)
-	}
-	disk := newDisk(t, filepath.Join(workDir, "differential", "disk.raw"))
-	node, renew := renewable(t, disk)
-	for _, c := range verdictOf(t, node).Blocking() {
-		// The unit that writes the readings is not one of the image's.
-		if c.ID != "tenancy-units-known" {
-			t.Errorf("control %s: %s: %+v", c.ID, c.Outcome, c.Observations)
-		}
-	}
-	awaitShown(t, node, bootTimeout, "differential: done")
-	t.Run("a renewed certificate is taken without a restart", func(t *testing.T) { renew() })
-	powerOff(t, node)
-	requireUndisturbed(t, node, "vault")
-
-	left := leftOnVar(t, disk)
-	read := func(name string) []byte { return left("/lib/hostcheck/differential/" + name) }
+// compareReadings reads the results of [takeReadings].
+func compareReadings(t *testing.T, read func(name string) []byte) {
 	captured := read("capture.json")
-	ours, err := capture.Replay(strings.NewReader(string(captured)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if dir := os.Getenv("STRONGROOM_DIFFERENTIAL"); dir != "" { // to look at afterwards
-		for _, name := range append([]string{"capture.json", "findmnt", "sysctl", "nft.json", "nft"}, compared...) {
-			if err := os.WriteFile(filepath.Join(dir, name), read(name), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	ours, err := capture.ReplayBytes(captured)
+	must.NoError(t, err)
 	t.Run("sysctl", func(t *testing.T) { compareSysctls(t, ours, captured, string(read("sysctl"))) })
 	t.Run("findmnt", func(t *testing.T) { compareMounts(t, ours, read("findmnt")) })
 	t.Run("nft", func(t *testing.T) { compareRuleset(t, ours, read("nft.json"), string(read("nft"))) })
+	for _, unit := range compared {
+		t.Run("systemctl show "+unit, func(t *testing.T) { compareUnit(t, ours, unit, string(read(unit))) })
+	}
 	t.Run("dm-verity uses the processor's instructions for SHA-256", func(t *testing.T) {
 		if log := string(read("kernel")); !strings.Contains(log, `verity: sha256 using shash "sha256-`) || strings.Contains(log, `"sha256-generic"`) {
 			t.Errorf("the kernel's messages in the journal:\n%s", log)
@@ -121,9 +57,6 @@ func TestBootedNode(t *testing.T) {
 			t.Errorf("watched: %q", watched)
 		}
 	})
-	for _, unit := range compared {
-		t.Run("systemctl show "+unit, func(t *testing.T) { compareUnit(t, ours, unit, string(read(unit))) })
-	}
 }
 
 // compareSysctls takes every parameter that the catalogue made hostcheck read.

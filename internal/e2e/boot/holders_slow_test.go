@@ -7,21 +7,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
+
+	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
-	"github.com/strongroom/strongroom/internal/operate/nodeops"
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/vmcluster"
 )
 
 const sharesOnTheNode = `bootstrap {
@@ -42,35 +37,37 @@ const sharesOnTheNode = `bootstrap {
 }
 `
 
-// The sandboxes, AppArmor and the TPM take part only in a real boot. One person has both shares here.
-func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
-	alice := must.Get(agekey.Generate())
-	bob := must.Get(agekey.Generate())
-	c := newCluster(t, vmcluster.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
-		Blocks: []string{fmt.Sprintf(sharesOnTheNode, alice.Recipient(), bob.Recipient())}})
-	ctx := t.Context()
-	must.NoError(t, c.Start(ctx, "node-1"))
-	member := must.Get(c.Member("node-1"))
-	console := func() string { return string(must.Get(os.ReadFile(member.ConsoleLog()))) }
-	eventually.True(t, "the bootstrap has finished", 15*time.Minute, func() bool { return strings.Contains(console(), "the cluster is ready") })
+// keyHolders are the two people of [sharesOnTheNode].
+type keyHolders struct{ alice, bob *age.X25519Identity }
 
-	a := adminOf(t, c)
-	keys := filepath.Join(t.TempDir(), "keys.txt")
-	must.NoError(t, os.WriteFile(keys, fmt.Appendf(nil, "%s\n%s\n", alice, bob), 0o600))
-	h := holder.New(a.session, holder.NewIdentity(keys, nil), func(sentence string) { t.Log(sentence) })
-	directory, _ := finished(t)
-	h.Images = append(h.Images, must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(directory, "measurements.json"))))))
-	if status := must.Get(nodeclient.Status(ctx, a.nodes[0])); len(status.Problems) > 0 {
+func newKeyHolders() keyHolders {
+	return keyHolders{must.Get(agekey.Generate()), must.Get(agekey.Generate())}
+}
+
+func (k keyHolders) bootstrapBlock() string {
+	return fmt.Sprintf(sharesOnTheNode, k.alice.Recipient(), k.bob.Recipient())
+}
+
+// rekeyAndUnseal fetches the shares from a new cluster, replaces them, restarts the server, and unseals it after an
+// attestation against the image in a directory. One person has both keys here. It returns all that the holders have fetched.
+func (k keyHolders) rekeyAndUnseal(t *testing.T, s site, dir string) secrets {
+	ctx := t.Context()
+	a := s.newAdmin(t)
+	if status := a.status(t); len(status.Problems) > 0 {
 		t.Errorf("the status has these problems: %q", status.Problems)
 	}
+	keys := filepath.Join(t.TempDir(), "keys.txt")
+	must.NoError(t, os.WriteFile(keys, fmt.Appendf(nil, "%s\n%s\n", k.alice, k.bob), 0o600))
+	h := holder.New(a.session, holder.NewIdentity(keys, nil), func(sentence string) { t.Log(sentence) })
+	h.Images = append(h.Images, measurementsOf(dir))
+
 	saved := must.Get(h.Fetch(ctx, must.Get(holder.Outstanding(ctx, a.nodes))))
 	if len(saved) != 3 || saved[0].Storage == "" {
 		t.Fatalf("fetched %v, want two shares that identify their storage, and a token", saved)
 	}
-
 	m := must.Get(h.Connect(ctx, keyshares.Rekey))
 	// From Vault 2.0 on, the start requires a break-glass login. The holders need none, because the agent has its own.
-	glass := must.Get(c.Authority().Issue("alice.glass.lab"))
+	glass := must.Get(s.authority.Issue("alice.glass.lab"))
 	logout := must.Get(m.Login(ctx, must.Get(tls.X509KeyPair(glass.Cert, glass.Key))))
 	must.NoError(t, m.Start(ctx, m.Present()))
 	logout()
@@ -79,21 +76,18 @@ func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 	if m.Running.Stage != keyshares.Finished {
 		t.Fatalf("the rekey is at %+v", m.Running)
 	}
-	restart := nodeops.Turn{Operation: operator.Restart, RiskQuorum: true, Parameters: func(p messages.StopParameters) any { return p }}
-	requireChanged(t, must.Get(a.InTurn(ctx, a.nodes, restart))...)
+
+	a.turn(t, operator.Restart, func(p messages.StopParameters) any { return p })
 	u := holder.Unsealer{Holder: h, Only: a.nodes}
 	targets := must.Get(u.Plan(ctx))
 	u.Give(ctx, targets)
 	if got := targets[0]; got.Err != nil || got.Seal.Sealed || got.Recipient.Machine.TPM == "" || got.Recipient.First {
 		t.Fatalf("got %+v, want an unsealed server with the TPM of the rekey", got)
 	}
-	requireUndisturbed(t, c.Node("node-1"), "vault")
 
-	found := &secrets{}
-	for _, e := range must.Get(h.Folder.List()) {
-		found.add(string(must.Get(h.Open(e))))
+	var fetched secrets
+	for _, envelope := range must.Get(h.Folder.List()) {
+		fetched.add(string(must.Get(h.Open(envelope))))
 	}
-	must.NoError(t, c.PowerOff(ctx, "node-1"))
-	found.in(t, "the console", []byte(console()))
-	found.onDisk(t, "node-1", member.Disk())
+	return fetched
 }

@@ -3,17 +3,19 @@
 package boot
 
 import (
-	"context"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
 
+	vault "github.com/hashicorp/vault/api"
+
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
-	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
 // softHSMControls tell the library where its configuration is, as docs/operate/seals.md#use-an-hsm-or-a-key-server does.
@@ -34,62 +36,48 @@ controls:
           properties: {Environment: SOFTHSM2_CONF=/opt/hsm/softhsm2.conf}
 `
 
-// TestBootPKCS11Library proves the sandbox for the seal pkcs11, which only builds of the servers support that the tests
-// cannot get. In their place, a dynamically linked plugin with locked memory loads SoftHSM, keeps a token on the data
-// partition, encrypts with it, and opens the TPM as the module's device.
-func TestBootPKCS11Library(t *testing.T) {
-	t.Parallel()
-	const library = "/opt/hsm/libsofthsm2.so"
-	softHSM, err := os.ReadFile("/usr/lib/softhsm/libsofthsm2.so")
+const softHSMLibrary = "/opt/hsm/libsofthsm2.so"
+
+// addSoftHSM prepares an image for the seal pkcs11, with locked memory. Only builds of the servers that the tests cannot
+// get support that seal. A dynamically linked plugin takes their place.
+func (r *recipe) addSoftHSM(t *testing.T) {
+	library, err := os.ReadFile("/usr/lib/softhsm/libsofthsm2.so")
 	if err != nil {
 		t.Fatalf("%v: install the package libsofthsm2", err)
 	}
-	plugin := filepath.Join(t.TempDir(), "example")
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", plugin, ".")
-	build.Dir, build.Env = "../../../tools/vault-plugin-example", append(os.Environ(), "CGO_ENABLED=1", "GOWORK=off")
+	r.plugin = filepath.Join(t.TempDir(), "example")
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", r.plugin, ".")
+	build.Dir = "../../../tools/vault-plugin-example"
+	build.Env = append(os.Environ(), "CGO_ENABLED=1", "GOWORK=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the plugin with cgo: %v\n%s", err, out)
 	}
-	if err := bake(t.Context(), recipe{
-		name: "hsm", plugin: plugin, packages: []string{"libstdc++6"}, controls: softHSMControls,
-		parameters: map[string]string{
-			"memory_lock":            "on",
-			plugins.LibraryParameter: library,
-			plugins.FilesParameter:   "/opt/hsm/softhsm2.conf /etc/ssl/openssl.cnf",
-			plugins.DevicesParameter: "/dev/tpmrm0",
-		},
-		drift: []overlay.Fragment{
-			{Path: library, Mode: 0o644, Content: softHSM},
-			overlay.File("/opt/hsm/softhsm2.conf", "directories.tokendir = /var/lib/vault/tmp\n"),
-		},
-	}); err != nil {
-		t.Fatal(err)
-	}
-	tpm, err := qemu.NewTPM(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	node := start(t, qemu.Config{Disk: newDisk(t, filepath.Join(workDir, "hsm", "disk.raw")), UUID: qemu.NewUUID(), TPM: tpm})
-	document := verdictOf(t, node)
-	requirePass(t, document)
-	requireOutcome(t, document, "pkcs11-library-baked", control.Pass)
-	requireOutcome(t, document, "pkcs11-restarts-spaced", control.Pass)
-	requireUI(t, node, false)
+	r.packages = append(r.packages, "libstdc++6")
+	r.controls = softHSMControls
+	maps.Copy(r.parameters, map[string]string{
+		"memory_lock":            "on",
+		plugins.LibraryParameter: softHSMLibrary,
+		plugins.FilesParameter:   "/opt/hsm/softhsm2.conf /etc/ssl/openssl.cnf",
+		plugins.DevicesParameter: "/dev/tpmrm0",
+	})
+	r.drift = append(r.drift,
+		overlay.Fragment{Path: softHSMLibrary, Mode: 0o644, Content: library},
+		overlay.File("/opt/hsm/softhsm2.conf", "directories.tokendir = /var/lib/vault/tmp\n"))
+}
 
-	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
-	defer cancel()
-	client := unsealed(t, ctx, node)
-	baked, _ := bakedExample(t, ctx, node)
-	useExample(t, ctx, client, baked)
-	if status := readField(t, ctx, client, "first/process", "status"); !regexp.MustCompile(`VmLck:\s+[1-9]`).MatchString(status) {
+// useSoftHSM has the plugin load the library, keep a token on the data partition, encrypt with it, and open the TPM as
+// the module's device.
+func useSoftHSM(t *testing.T, server *vault.Client, document *report.Document) {
+	t.Helper()
+	requireOutcome(t, document, control.Pass, "pkcs11-library-baked", "pkcs11-restarts-spaced")
+	useExample(t, server, bakedExample(t, document))
+	if status := readField(t, server, "first/process", "status"); !regexp.MustCompile(`VmLck:\s+[1-9]`).MatchString(status) {
 		t.Errorf("the plugin has not locked its memory:\n%s", status)
 	}
-	answer, err := client.Logical().WriteWithContext(ctx, "first/token",
-		map[string]any{"library": library, "device": "/dev/tpmrm0", "text": "sixteen bytes..."})
-	if err != nil || answer.Data["text"] != "sixteen bytes..." {
+	const text = "sixteen bytes..."
+	answer, err := server.Logical().WriteWithContext(t.Context(), "first/token",
+		map[string]any{"library": softHSMLibrary, "device": "/dev/tpmrm0", "text": text})
+	if err != nil || answer.Data["text"] != text {
 		t.Errorf("encrypt and decrypt with the token: %+v, %v", answer, err)
 	}
-	requireStillPassing(t, ctx, node)
-	powerOff(t, node)
-	requireUndisturbed(t, node, "vault")
 }

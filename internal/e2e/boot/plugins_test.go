@@ -3,18 +3,15 @@
 package boot
 
 import (
-	"context"
-	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // examplePlugin is tools/vault-plugin-example in the images of these tests.
@@ -36,86 +33,51 @@ func bakeExample(source string, product server.Product, parameters map[string]st
 	return binary, nil
 }
 
-// bakedExample returns the example plugin of a node's image, as the node's report lists it.
-func bakedExample(t *testing.T, ctx context.Context, node *imagelab.Node) (_ plugins.Plugin, found bool) {
+// bakedExample returns the example plugin, as a node's report lists it.
+func bakedExample(t *testing.T, document *report.Document) plugins.Plugin {
 	t.Helper()
-	document, _, err := node.Report(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
 	list, err := plugins.Of(document.Profile.Parameters)
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(list) != 1 {
+		t.Fatalf("the report lists the plugins %v: %v", list, err)
 	}
-	for _, p := range list {
-		if p.String() == examplePlugin.String() {
-			return p, true
-		}
-	}
-	return plugins.Plugin{}, false
+	return list[0]
 }
 
 // useExample registers the example plugin as the manual does, and mounts it at first and second.
-func useExample(t *testing.T, ctx context.Context, client *vault.Client, p plugins.Plugin) {
+func useExample(t *testing.T, client *vault.Client, p plugins.Plugin) {
 	t.Helper()
-	if err := client.Sys().RegisterPluginWithContext(ctx, &vault.RegisterPluginInput{
+	if err := client.Sys().RegisterPluginWithContext(t.Context(), &vault.RegisterPluginInput{
 		Name: p.Name, Type: vault.PluginTypeSecrets, Version: p.Version, Command: p.Command, SHA256: p.SHA256,
 	}); err != nil {
 		t.Fatalf("register the plugin: %v", err)
 	}
 	for _, mount := range []string{"first", "second"} {
 		input := &vault.MountInput{Type: p.Name, Config: vault.MountConfigInput{PluginVersion: p.Version}}
-		if err := client.Sys().MountWithContext(ctx, mount, input); err != nil {
+		if err := client.Sys().MountWithContext(t.Context(), mount, input); err != nil {
 			t.Fatalf("mount the plugin: %v", err)
 		}
-		if _, err := client.Logical().WriteWithContext(ctx, mount+"/notes/a", map[string]any{"text": mount}); err != nil {
+		if _, err := client.Logical().WriteWithContext(t.Context(), mount+"/notes/a", map[string]any{"text": mount}); err != nil {
 			t.Fatal(err)
 		}
-		if got := readField(t, ctx, client, mount+"/notes/a", "text"); got != mount {
+		if got := readField(t, client, mount+"/notes/a", "text"); got != mount {
 			t.Errorf("%s/notes/a is %q", mount, got)
 		}
 	}
-	first, second := readField(t, ctx, client, "first/process", "pid"), readField(t, ctx, client, "second/process", "pid")
+	first, second := readField(t, client, "first/process", "pid"), readField(t, client, "second/process", "pid")
 	if first != second {
 		t.Errorf("the mounts are served by the processes %s and %s, want one for both", first, second)
 	}
-	if group := readField(t, ctx, client, "first/process", "cgroup"); !strings.Contains(group, "/vault.service") {
+	if group := readField(t, client, "first/process", "cgroup"); !strings.Contains(group, "/vault.service") {
 		t.Errorf("the plugin runs in the control group %q", group)
 	}
-	status := readField(t, ctx, client, "first/process", "status")
+	status := readField(t, client, "first/process", "status")
 	for _, want := range []string{"NoNewPrivs:\t1", "Seccomp:\t2"} {
 		if !strings.Contains(status, want) {
 			t.Errorf("the status of the plugin's process lacks %q:\n%s", want, status)
 		}
 	}
-	if result := readField(t, ctx, client, "first/child", "result"); !strings.HasSuffix(result, "permission denied") {
+	if result := readField(t, client, "first/child", "result"); !strings.HasSuffix(result, "permission denied") {
 		t.Errorf("the plugin has tried to start another program: %s; want permission denied", result)
 	}
 	t.Logf("plugin %s serves two mounts from process %s", p, first)
-}
-
-func readField(t *testing.T, ctx context.Context, client *vault.Client, path, field string) string {
-	t.Helper()
-	secret, err := client.Logical().ReadWithContext(ctx, path)
-	if err != nil || secret == nil {
-		t.Fatalf("read %s: %v, %v", path, secret, err)
-	}
-	return fmt.Sprint(secret.Data[field])
-}
-
-// withUI is the block of node.hcl that switches the web UI on.
-const withUI = "server {\n  ui = true\n}\n"
-
-// requireUI checks whether the node serves the web UI. A build of Vault without the UI's files serves a page that says
-// so, with the UI's headers, if and only if ui is true.
-func requireUI(t *testing.T, node *imagelab.Node, on bool) {
-	t.Helper()
-	status, body, err := node.Get(t.Context(), imagelab.PortAPI, "/ui/")
-	if err != nil {
-		t.Fatal(err)
-	}
-	page := status == http.StatusOK && strings.Contains(strings.ToLower(string(body)), "<!doctype html>")
-	if page != on || !on && status != http.StatusNotFound {
-		t.Errorf("ui = %t, and /ui/ answers %d: %.200s", on, status, body)
-	}
 }

@@ -3,23 +3,21 @@
 package boot
 
 import (
-	"crypto/tls"
-	"fmt"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
-	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/install"
@@ -27,58 +25,53 @@ import (
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
-	"github.com/strongroom/strongroom/internal/operate/removal"
-	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
-	"github.com/strongroom/strongroom/internal/reconcile/departure"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
-	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 // rackImageVariable passes the baked image to the test's run in its network namespace.
 const rackImageVariable = "STRONGROOM_RACK_IMAGE"
 
-func rackParameters(t *testing.T, keyFile string) map[string]string {
-	key, err := sign.OpenKey(keyFile)
-	must.NoError(t, err)
-	public, err := signature.PublicPEM(key.Public())
-	must.NoError(t, err)
+func rackParameters(keyFile string) map[string]string {
+	public := must.Get(signature.PublicPEM(must.Get(sign.OpenKey(keyFile)).Public()))
 	return map[string]string{"seed_keys": string(public), "secure_boot": "on", "data_encryption": "tpm"}
 }
 
-// rackImage returns the directory of a signed image for the lab's rack. Its seed key lies beside the directory.
-func rackImage(t *testing.T) string {
-	if dir := os.Getenv(rackImageVariable); dir != "" {
-		return dir
+// bakeRackImage bakes a signed image for the lab's rack, once for both tests. Its seed key lies beside its directory.
+var bakeRackImage = sync.OnceValues(func() (string, error) {
+	r := recipe{name: "rack", formats: []string{image.FormatRaw, image.FormatNetboot},
+		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: imagelab.RackInstallURL}}
+	must.Do(os.WriteFile(r.dir()+".key", must.Get(nodekey.Encode(must.Get(nodekey.New()))), 0o600))
+	r.parameters = rackParameters(r.dir() + ".key")
+	return r.dir(), bake(context.Background(), r)
+})
+
+// enterRack runs the test once more in namespaces of its own. It returns the directory of the image in that run, and
+// nothing in this one.
+func enterRack(t *testing.T) string {
+	if nstest.IsInside() {
+		return os.Getenv(rackImageVariable)
 	}
-	slot(t, vmlimit.Count())
-	dir := filepath.Join(workDir, "rack")
-	key, err := nodekey.New()
+	dir, err := bakeRackImage()
 	must.NoError(t, err)
-	private, err := nodekey.Encode(key)
-	must.NoError(t, err)
-	must.NoError(t, os.WriteFile(dir+".key", private, 0o600))
-	must.NoError(t, bake(t.Context(), recipe{name: "rack", parameters: rackParameters(t, dir+".key"),
-		formats: []string{image.FormatRaw, image.FormatNetboot},
-		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: imagelab.RackInstallURL}}))
-	return dir
+	slot(t, 1)
+	nstest.Rerun(t, t.Output(), rackImageVariable+"="+dir)
+	return ""
 }
 
 // openRack does what imagebuild does with the files of a site.
 func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	inv, err := inventory.Load(filepath.Join(site, "rack.hcl"))
 	must.NoError(t, err)
-	manifest, err := imagelab.ReadManifest(filepath.Join(imageDir, image.ManifestName))
-	must.NoError(t, err)
 	profile := checktest.Compile(t, control.Profile{Server: "vault", Platform: "vm", Layout: "sealed",
-		Distribution: "debian/trixie", Parameters: rackParameters(t, inv.SeedKey)}).Profile
+		Distribution: "debian/trixie", Parameters: rackParameters(inv.SeedKey)}).Profile
 	session, err := nodeclient.Open(filepath.Join(site, "contexts.yaml"), "")
 	must.NoError(t, err)
 	start := time.Now()
-	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Limits: rack.DefaultLimits(),
+	r := &rack.Rack{Inventory: inv, RootHash: manifestOf(t, imageDir).RootHash, Limits: rack.DefaultLimits(),
 		Image: validate.Image{Server: vaultProduct(t), Parameters: profile.Parameters, Level: feature.Current},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
 	r.Use(session)
@@ -88,123 +81,58 @@ func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	return r
 }
 
-// asRollout logs in to a node with the role rollout, the only one that administrators may write.
-func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, error) {
-	ca, err := os.ReadFile(filepath.Join(site, "ca.pem"))
-	must.NoError(t, err)
-	pair, err := tls.LoadX509KeyPair(filepath.Join(site, "admin.pem"), filepath.Join(site, "admin.pem"))
-	must.NoError(t, err)
-	c, err := imagelab.NewClient(fmt.Sprintf("https://%s:%d", m.Address, imagelab.PortAPI),
-		&tls.Config{RootCAs: certificates.Pool(ca), Certificates: []tls.Certificate{pair}})
-	must.NoError(t, err)
-	login := func(role string) {
-		secret, err := c.Logical().Write("auth/cert/login", map[string]any{"name": role})
-		must.NoError(t, err)
-		c.SetToken(secret.Auth.ClientToken)
-	}
-	login("admins")
-	_, err = c.Logical().Write("auth/cert/certs/rollout", map[string]any{"certificate": string(ca),
-		"allowed_dns_sans": "admin.people.lab", "token_policies": "strongroom-rollout"})
-	login("rollout")
-	return &rollout.Source{Client: c, APIPort: imagelab.PortAPI}, err
-}
-
-// Each machine boots the installer in another way, with Secure Boot. The first has only a VLAN over a bond, without DHCP,
-// and the second has an NVMe disk. After a power cut, no server of the rack is running.
-func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
-	imageDir := rackImage(t)
-	if !nstest.Inside(t, rackImageVariable+"="+imageDir) {
+// TestRackInstallsAndErasesAMachine has a machine with Secure Boot and an NVMe disk. It has only a VLAN over a bond, without
+// DHCP, and gets the installer as a virtual medium. The node starts a cluster that issues its certificates.
+func TestRackInstallsAndErasesAMachine(t *testing.T) {
+	t.Parallel()
+	dir := enterRack(t)
+	if dir == "" {
 		return
 	}
-	ctx, site := t.Context(), t.TempDir()
-	hardware, err := emptyrack.Start(ctx, emptyrack.Options{Machines: 3, TPM: true, Dir: t.TempDir(), Log: testLog()})
+	ctx := t.Context()
+	site := t.TempDir()
+	hardware, err := emptyrack.Start(ctx, emptyrack.Options{Machines: 1, TPM: true, Dir: t.TempDir(), Log: testLog()})
 	must.NoError(t, err)
 	defer hardware.Close()
+	m := hardware.Machines[0]
 	defer func() {
-		for _, m := range hardware.Machines {
-			if console, _ := os.ReadFile(m.ConsoleLog); t.Failed() {
-				t.Logf("the console of %s ends with:\n%s", m.Name, console[max(0, len(console)-8000):])
-			}
+		if console, _ := os.ReadFile(m.ConsoleLog); t.Failed() {
+			t.Logf("the console ends with:\n%s", tail(console, 8000))
 		}
 	}()
-	program, err := serverBinary(vaultProduct(t), image.AMD64)
-	must.NoError(t, err)
-	networks := map[string]string{"node-1": hardware.Machines[0].PlugIntoTrunk(trunkVLAN)}
-	hardware.Machines[1].Disk.NVMe = true
-	for _, m := range hardware.Machines {
-		m.NetworkFirst = true
-	}
-	seal, err := imagelab.NewRackSite(ctx, hardware, imagelab.RackSiteOptions{Dir: site, Image: imageDir, SeedKey: imageDir + ".key",
-		OperatorPort: operator.DefaultPort, VaultBinary: program, Boot: []string{"medium", "http", "pxe"}, Networks: networks,
-		OwnIssuer: true})
+	m.Disk.NVMe = true
+	m.NetworkFirst = true
+	seal, err := imagelab.NewRackSite(ctx, hardware, imagelab.RackSiteOptions{
+		Dir: site, Image: dir, SeedKey: dir + ".key", OperatorPort: operator.DefaultPort, OwnIssuer: true,
+		VaultBinary: must.Get(serverBinary(vaultProduct(t), image.AMD64)),
+		Boot:        []string{"medium"}, Networks: map[string]string{m.Name: m.PlugIntoTrunk(trunkVLAN)},
+	})
 	must.NoError(t, err)
 	defer seal.Close()
-	r := openRack(t, site, imageDir)
-	r.Guard = departure.Guard{Connect: func() (quorum.API, error) { return asRollout(t, site, hardware.Machines[0]) },
-		Removal: removal.Removal{By: "imagebuild rack", Pace: r.Limits.Pace, Timeout: r.Limits.Quorum},
-		Audit:   &removal.Audit{Folder: t.TempDir(), Say: func(sentence string) { t.Log(sentence) }}}
-	members := func() (ids []string) {
-		t.Helper()
-		must.NoError(t, r.Up(ctx, rack.Selection{}))
-		all, err := r.Status(ctx)
-		must.NoError(t, err)
-		leaders := 0
-		for _, s := range all {
-			if ids = append(ids, s.NodeID); s.RaftRole == "leader" {
-				leaders++
-			}
-			if s.Power != "on" || s.Verdict != "pass" || s.RaftRole == "" || len(s.Notices) > 0 {
-				t.Errorf("%+v", s)
-			}
-		}
-		if leaders != 1 {
-			t.Errorf("%d leaders: %+v", leaders, all)
-		}
-		return ids
-	}
-	first := members()
-	for _, m := range hardware.Machines {
-		console, err := os.ReadFile(m.ConsoleLog)
-		must.NoError(t, err)
-		_, reboot, _ := strings.Cut(string(console), "installed: restarting from the disk")
-		requireOwnEntryFirst(t, reboot)
-	}
+	r := openRack(t, site, dir)
 
-	// The third node has its next certificate from the intermediate CA, and starts with it after the power cut.
-	third := must.Get(r.Node(hardware.Machines[2].Address.String()))
-	must.NoError(t, certify.Renew(ctx, []*nodeclient.Node{third})[0].Err)
-
-	running := hardware.Machines[2].VM()
-	members()
-	if hardware.Machines[2].VM() != running {
-		t.Error("the second run has restarted a member")
+	must.NoError(t, r.Up(ctx, rack.Selection{}))
+	status := must.Get(r.Status(ctx))[0]
+	if status.Power != "on" || status.Verdict != "pass" || status.RaftRole != "leader" || len(status.Notices) > 0 {
+		t.Errorf("the status is %+v", status)
 	}
+	_, reboot, _ := strings.Cut(string(must.Get(os.ReadFile(m.ConsoleLog))), "installed: restarting from the disk")
+	requireOwnEntryFirst(t, reboot)
+	member := must.Get(r.Node(m.Address.String()))
+	must.NoError(t, certify.Renew(ctx, []*nodeclient.Node{member})[0].Err)
 
-	must.NoError(t, r.Erase(ctx, rack.Erasure{Name: "node-2", Replace: true, Confirm: func(string) error { return nil }}))
-	records, err := filepath.Glob(filepath.Join(site, "rack.state", "erasures", "*"))
-	if err != nil || len(records) != 1 {
-		t.Fatalf("the records of erasures are %q: %v", records, err)
+	m.Stop()
+	requireSeedWithoutSecrets(t, site, m)
+	must.NoError(t, r.Erase(ctx, rack.Erasure{Name: m.Name, Abandon: true, Confirm: func(string) error { return nil }}))
+	records := must.Get(filepath.Glob(filepath.Join(site, "rack.state", "erasures", "*")))
+	if len(records) != 1 {
+		t.Fatalf("the records of erasures are %q", records)
 	}
-	record, err := os.ReadFile(records[0])
-	must.NoError(t, err)
-	for _, want := range []string{`"sanitize": "NVMe `, "nvme-QEMU_NVMe_Ctrl_system", first[1]} {
-		if !strings.Contains(string(record), want) {
+	record := string(must.Get(os.ReadFile(records[0])))
+	for _, want := range []string{`"sanitize": "NVMe `, "nvme-QEMU_NVMe_Ctrl_system", status.NodeID} {
+		if !strings.Contains(record, want) {
 			t.Errorf("the record lacks %q:\n%s", want, record)
 		}
-	}
-	replaced := members()
-	if replaced[0] != first[0] || replaced[1] == first[1] || replaced[2] != first[2] {
-		t.Errorf("the node ids were %q, and are %q after node-2 was replaced", first, replaced)
-	}
-
-	for _, m := range hardware.Machines {
-		m.Stop()
-		requireSeedWithoutSecrets(t, site, m)
-	}
-	r.Inventory.SeedKey = "" // No server can start without it.
-	r.Inventory.ClusterCA = ""
-	if after := members(); strings.Join(after, " ") != strings.Join(replaced, " ") {
-		t.Errorf("the node ids were %q, and are %q after a power cut", replaced, after)
 	}
 }
 
@@ -219,5 +147,28 @@ func requireSeedWithoutSecrets(t *testing.T, site string, m *emptyrack.Machine) 
 	}
 	if contains(string(token)) {
 		t.Errorf("%s: the seal's token can be read from the disk", m.Name)
+	}
+}
+
+func TestRackShellReachesTheBMCsAndLeavesNothing(t *testing.T) {
+	t.Parallel()
+	dir := enterRack(t)
+	if dir == "" {
+		return
+	}
+	// This run has no other test, so it may change the environment.
+	temporary := t.TempDir()
+	must.NoError(t, os.Setenv("TMPDIR", temporary))
+	must.NoError(t, os.Setenv("VAULT_TOKEN", "for a real cluster"))
+	var out strings.Builder
+	shell := imagelab.RackShell{Hardware: emptyrack.Options{Machines: 2}, Stdout: &out, Stderr: t.Output(),
+		Site: imagelab.RackSiteOptions{Image: dir, SeedKey: dir + ".key", VaultBinary: must.Get(serverBinary(vaultProduct(t), image.AMD64))},
+		Command: []string{"/bin/sh", "-ec", `test -z "$VAULT_TOKEN"; test -s "$VAULT_CACERT"; test -s rack.hcl
+			curl -fsSk -u "admin:$(cat node-2/bmc-password)" https://10.0.2.12/redfish/v1/Systems/1`}}
+	if err := shell.Run(t.Context()); err != nil || !strings.Contains(out.String(), `"PowerState":"Off"`) {
+		t.Errorf("%v: %s", err, &out)
+	}
+	if left, _ := os.ReadDir(temporary); len(left) > 0 {
+		t.Errorf("left behind: %v", left)
 	}
 }

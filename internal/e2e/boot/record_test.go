@@ -40,7 +40,7 @@ func TestRecordNode(t *testing.T) {
 	disk := newDisk(t, filepath.Join(workDir, "record", "disk.raw"))
 	node := start(t, qemu.Config{Disk: disk, UUID: "5712075e-0000-4000-8000-000000000001"})
 	verdictOf(t, node)
-	awaitShown(t, node, bootTimeout, "capture: done")
+	awaitConsole(t, node, "capture: done")
 	powerOff(t, node)
 
 	raw := filepath.Join(workDir, "record", "used.raw")

@@ -3,89 +3,85 @@
 package boot
 
 import (
+	"bytes"
 	"encoding/base64"
+	"encoding/hex"
 	"fmt"
+	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
+	"regexp"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
-	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-const (
-	seedType   = "5D0C1C6E-7A3B-4F52-9E41-8B6F2D9A7C13"
-	seedSecret = "a token that came with the seed"
-	sentSecret = "a-token-that-an-admin-has-sent"
-	seedMoved  = "the seed's secrets have moved to the encrypted store"
-)
+// secrets must not occur in anything that a node leaves.
+type secrets [][]byte
 
-// sentNames has one credential for each group of units that reads some.
-var sentNames = []string{"strongroom.seal2.token", node.CredentialSnapshotToken, "strongroom.bootstrap.sink-1", node.CredentialToken}
+// add adds a secret in all its encodings.
+func (s *secrets) add(secret string) {
+	*s = append(*s, []byte(secret), []byte(base64.StdEncoding.EncodeToString([]byte(secret))))
+	if raw, err := base64.StdEncoding.DecodeString(secret); err == nil && len(raw) > 16 {
+		*s = append(*s, raw, []byte(hex.EncodeToString(raw)))
+	}
+}
 
-// withSeed returns a copy of a disk image with a seed's partition, like that of a rack. The node starts its server only
-// if it has the seed's secret.
-func withSeed(t *testing.T, image string, operatorsCA []byte) string {
+// tokenFormats find the secrets that the test does not know, such as the root token.
+var tokenFormats = []*regexp.Regexp{
+	regexp.MustCompile(`hvs\.[A-Za-z0-9_-]{20,}`),
+	regexp.MustCompile(`hvb\.[A-Za-z0-9_-]{20,}`),
+	regexp.MustCompile(`AGE-SECRET-KEY-1[A-Z0-9]{20,}`),
+}
+
+func (s secrets) forbidIn(t *testing.T, where string, content []byte) {
 	t.Helper()
-	volume, err := seed.Image(map[string][]byte{node.CredentialOperatorCA: operatorsCA, "strongroom.seal.token": []byte(seedSecret)}, seedKey)
-	must.NoError(t, err)
-	path := filepath.Join(t.TempDir(), "seeded.raw")
-	output(t, "cp", "--sparse=always", image, path)
-	add := exec.Command("sfdisk", "--quiet", "--append", "--no-reread", "--no-tell-kernel", path)
-	add.Stdin = strings.NewReader("size=2MiB, type=" + seedType + ", name=strongroom-seed\n")
-	if said, err := add.CombinedOutput(); err != nil {
-		t.Fatalf("sfdisk: %v: %s", err, said)
+	for i, secret := range s {
+		if bytes.Contains(content, secret) {
+			t.Errorf("secret %d is in %s", i, where)
+		}
 	}
-	start, _ := extent(t, path, "strongroom-seed")
-	disk, err := os.OpenFile(path, os.O_WRONLY, 0)
-	must.NoError(t, err)
-	defer disk.Close()
-	_, err = disk.WriteAt(volume, start)
-	must.NoError(t, err)
-	return path
-}
-
-func (m *slotMachine) changeCredentials() {
-	m.t.Helper()
-	values := credential.Values{}
-	for _, name := range sentNames {
-		values[name] = []byte(sentSecret)
-	}
-	m.member()
-	changes, err := m.runner.Reload(m.t.Context(), m.api, nodeops.Reload{Credentials: credential.Request{Values: values}})
-	must.NoError(m.t, err)
-	requireChanged(m.t, changes...)
-}
-
-func (m *slotMachine) requireChangedCredentials() {
-	m.t.Helper()
-	if state := m.survey().Credentials; !slices.Equal(state.Changed, sentNames) {
-		m.t.Errorf("the credentials are %+v, want %v changed", state, sentNames)
-	}
-	status, err := nodeclient.Status(m.t.Context(), m.api[0])
-	if err != nil || !strings.Contains(fmt.Sprint(status.Notices), sentNames[0]) {
-		m.t.Errorf("the status has the notices %q, %v", status.Notices, err)
+	for _, format := range tokenFormats {
+		if format.Match(content) {
+			t.Errorf("a secret of the format %s is in %s", format, where)
+		}
 	}
 }
 
-// requireNoSecrets searches the partitions that are not encrypted.
-func requireNoSecrets(t *testing.T, disk string) {
+// forbidInFile searches every byte of a file that is too large for the memory.
+func (s secrets) forbidInFile(t *testing.T, path string) {
 	t.Helper()
-	for _, label := range []string{"strongroom-seed", "strongroom-var"} {
-		arguments := []string{"--count", "--null-data", "--text", "--fixed-strings"}
-		for _, secret := range []string{seedSecret, sentSecret} {
-			arguments = append(arguments, "-e", secret, "-e", base64.StdEncoding.EncodeToString([]byte(secret)))
+	const block, longestSecret = 64 << 20, 512
+	file := must.Get(os.Open(path))
+	defer file.Close()
+	buffer := make([]byte, block+longestSecret)
+	for position := int64(0); ; position += block {
+		n, err := file.ReadAt(buffer, position)
+		s.forbidIn(t, fmt.Sprintf("%s, from byte %d", filepath.Base(path), position), buffer[:n])
+		if err == io.EOF {
+			return
 		}
-		count, err := exec.Command("grep", append(arguments, cut(t, disk, label))...).Output()
-		if string(count) != "0\n" {
-			t.Errorf("%s contains a secret %q times: %v", label, count, err)
-		}
+		must.NoError(t, err)
+	}
+}
+
+// forbidOnDisk searches the raw disk of a node that has run a bootstrap, and its journal, which has compressed fields.
+func (s secrets) forbidOnDisk(t *testing.T, disk string) {
+	t.Helper()
+	s.forbidInFile(t, disk)
+	state := filesOf(t, disk, "strongroom-var")
+	journal := output(t, "journalctl", "--directory="+filepath.Join(state, "log/journal"), "--output=export", "--all")
+	if !bytes.Contains(journal, []byte("hostcheck-bootstrap.service")) {
+		t.Errorf("the journal lacks the bootstrap, and has %d bytes", len(journal))
+	}
+	s.forbidIn(t, "the journal", journal)
+
+	audit := filesOf(t, disk, "strongroom-audit")
+	if !bytes.Contains(must.Get(os.ReadFile(filepath.Join(audit, "audit.log"))), []byte("sys/policies/acl")) {
+		t.Error("the audit log lacks the bootstrap")
+	}
+	cores := output(t, "find", state, audit, filesOf(t, disk, "strongroom-vault"), "-type", "f", "-name", "core*", "-not", "-name", "*.json")
+	if len(cores) > 0 {
+		t.Errorf("the node has left core files: %s", cores)
 	}
 }

@@ -21,7 +21,6 @@ const (
 	globalSpace       = "8be4df61-93ca-11d2-aa0d-00e098032b8c"
 	secureEnableSpace = "f0a30bc7-af08-4556-99c4-001009c93a44" // gEfiSecureBootEnableDisableGuid of EDK II
 	nonVolatile       = 0x03                                   // and for boot services
-	atRuntime         = 0x04
 )
 
 // Keys are EFI signature lists, as in the enrolment bundle of an image (.esl).
@@ -40,12 +39,6 @@ func (s *Store) Enrol(k Keys) {
 		}
 	}
 	s.add("SecureBootEnable", secureEnableSpace, nonVolatile, []byte{1})
-}
-
-// SetBootEntry makes an EFI_LOAD_OPTION the only boot entry.
-func (s *Store) SetBootEntry(option []byte) {
-	s.add("Boot0000", globalSpace, nonVolatile|atRuntime, option)
-	s.add("BootOrder", globalSpace, nonVolatile|atRuntime, []byte{0, 0})
 }
 
 // String encodes a string as UEFI does: UTF-16, little-endian, null-terminated.

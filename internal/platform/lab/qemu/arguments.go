@@ -30,7 +30,7 @@ func (c Config) writeVariables(p platform, name string) error {
 	if err != nil {
 		return fmt.Errorf("read the UEFI firmware: %w", err)
 	}
-	if c.SecureBoot != nil || c.LoaderArguments != "" {
+	if c.SecureBoot != nil {
 		if content, err = c.enrol(content); err != nil {
 			return fmt.Errorf("set up the UEFI variables: %w", err)
 		}
@@ -106,10 +106,6 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 		if disk.Native {
 			properties += ",logical_block_size=4096,physical_block_size=4096"
 		}
-		slot := ""
-		if i == 0 && m.config.LoaderArguments != "" {
-			slot = fmt.Sprintf(",addr=%#x", diskSlot)
-		}
 		place := i
 		if m.config.Kernel != nil || m.config.networkFollowsCD() {
 			place++
@@ -120,7 +116,7 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 		}
 		arguments = append(arguments,
 			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,cache=%s,discard=unmap,file=%s", i, disk.cacheMode(), escape(disk.Path)),
-			"-device", fmt.Sprintf("%s,drive=disk%d%s%s%s", model, i, m.config.bootIndex(place), properties, slot))
+			"-device", fmt.Sprintf("%s,drive=disk%d%s%s", model, i, m.config.bootIndex(place), properties))
 	}
 	if m.config.CD != "" {
 		arguments = append(arguments, "-device", "qemu-xhci", "-device", "usb-bot,id=bmc",

@@ -35,32 +35,31 @@ const DefaultName = "node-1"
 
 // Config says what machine to start.
 type Config struct {
-	Name            string // on the network; default DefaultName
-	Architecture    string // of the processor; default AMD64
-	Network         *network.Network
-	Disk            *Disk        // boot disk; nil: boot over the network, as set with network.SetBoot
-	Watchdog        bool         // a hardware watchdog
-	SecondPort      bool         // a second network card on the same cable, for a bond
-	BIOS            bool         // SeaBIOS instead of UEFI; the network card has an iPXE ROM
-	HTTPBoot        bool         // UEFI HTTP boot only, no PXE
-	Extra           []*Disk      // further disks
-	CD              string       // an ISO in a USB drive, as a BMC attaches it; it boots instead of Disk
-	SeedCD          string       // an ISO in a drive on virtio-scsi, as Proxmox and OpenStack attach a seed
-	TPM             *TPM         // nil: the machine has none
-	SecureBoot      *SecureBoot  // nil: the firmware does not enforce it
-	Kernel          *Kernel      // direct boot (QEMU's -kernel); nil: the firmware boots from Disk or the network
-	LoaderArguments string       // command line in a boot entry of the firmware, as a boot loader passes one
-	OEMStrings      []string     // SMBIOS type 11, beside the credentials
-	UUID            string       // firmware UUID, from which the guest derives its machine id
-	Credentials     []Credential // systemd credentials, passed by SMBIOS
-	MemoryMiB       int          // default 2048
-	CPUs            int          // default 2; an emulated machine may get fewer: see Processors
-	Alone           bool         // no other machine competes for the host's processors
-	Forwards        []int        // guest TCP ports forwarded from the host's loopback; default SSH
-	Dir             string       // working directory, created and removed with the machine; default a temporary one
-	ConsoleLog      string       // file for the serial console; default inside Dir
-	Live            io.Writer    // gets the serial console as it is written; may be nil
-	Log             *slog.Logger
+	Name         string // on the network; default DefaultName
+	Architecture string // of the processor; default AMD64
+	Network      *network.Network
+	Disk         *Disk        // boot disk; nil: boot over the network, as set with network.SetBoot
+	Watchdog     bool         // a hardware watchdog
+	SecondPort   bool         // a second network card on the same cable, for a bond
+	BIOS         bool         // SeaBIOS instead of UEFI; the network card has an iPXE ROM
+	HTTPBoot     bool         // UEFI HTTP boot only, no PXE
+	Extra        []*Disk      // further disks
+	CD           string       // an ISO in a USB drive, as a BMC attaches it; it boots instead of Disk
+	SeedCD       string       // an ISO in a drive on virtio-scsi, as Proxmox and OpenStack attach a seed
+	TPM          *TPM         // nil: the machine has none
+	SecureBoot   *SecureBoot  // nil: the firmware does not enforce it
+	Kernel       *Kernel      // direct boot (QEMU's -kernel); nil: the firmware boots from Disk or the network
+	OEMStrings   []string     // SMBIOS type 11, beside the credentials
+	UUID         string       // firmware UUID, from which the guest derives its machine id
+	Credentials  []Credential // systemd credentials, passed by SMBIOS
+	MemoryMiB    int          // default 2048
+	CPUs         int          // default 2; an emulated machine may get fewer: see Processors
+	Alone        bool         // no other machine competes for the host's processors
+	Forwards     []int        // guest TCP ports forwarded from the host's loopback; default SSH
+	Dir          string       // working directory, created and removed with the machine; default a temporary one
+	ConsoleLog   string       // file for the serial console; default inside Dir
+	Live         io.Writer    // gets the serial console as it is written; may be nil
+	Log          *slog.Logger
 
 	// Variables is the file for the firmware's variables, if they are to outlast the machine. The boot order in it has
 	// the network before the Extra disks.

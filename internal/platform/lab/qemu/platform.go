@@ -42,8 +42,8 @@ func (c Config) platform() (platform, error) {
 	switch {
 	case !ok:
 		return platform{}, fmt.Errorf("no virtual machine for the architecture %q", c.Architecture)
-	case c.Architecture == ARM64 && (c.BIOS || c.SecureBoot != nil || c.TPM != nil || c.LoaderArguments != ""):
-		return platform{}, hints.With(errors.New("a virtual machine for arm64 has no BIOS, Secure Boot, TPM or boot entry of its own"),
+	case c.Architecture == ARM64 && (c.BIOS || c.SecureBoot != nil || c.TPM != nil):
+		return platform{}, hints.With(errors.New("a virtual machine for arm64 has no BIOS, Secure Boot or TPM"),
 			"test these with an image for amd64")
 	}
 	return p, nil

@@ -27,7 +27,7 @@ func TestVariableStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := trusting(t)
-	flash, err := Config{SecureBoot: s, LoaderArguments: "init=/bin/sh"}.enrol(empty)
+	flash, err := Config{SecureBoot: s}.enrol(empty)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func FuzzVariableStore(f *testing.F) {
 	}
 	f.Add(empty[:1024])
 	f.Add(empty[:100])
-	c := Config{SecureBoot: &SecureBoot{PK: []byte("pk"), DB: []byte("db")}, LoaderArguments: "quiet"}
+	c := Config{SecureBoot: &SecureBoot{PK: []byte("pk"), DB: []byte("db")}}
 	f.Fuzz(func(t *testing.T, flash []byte) {
 		if out, err := c.enrol(flash); err == nil && len(out) != len(flash) {
 			t.Error("the flash has changed its size")
