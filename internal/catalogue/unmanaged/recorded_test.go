@@ -79,7 +79,8 @@ func (keyless) Links() ([]netconf.Link, error) {
 }
 
 // TestRecorded replays real machines with real servers. The tests of internal/testkit/stockdebian set them up. A check that
-// reads something new finds no answer in the recordings: then those tests, with -record, make them again.
+// reads something new finds no answer in the recordings: then those tests, with the build tag record and the flag
+// -record, make them again.
 func TestRecorded(t *testing.T) {
 	guide, err := hardening.Guide()
 	if err != nil {

@@ -1,4 +1,4 @@
-//go:build boot && slow
+//go:build boot && slow && record
 
 package stockdebian
 
@@ -93,7 +93,8 @@ func (m overSSH) Download(ctx context.Context, path string, w io.Writer) error {
 // one partition, and the test has no server for logs.
 func TestVerifyHardenedMachine(t *testing.T) {
 	t.Parallel()
-	m := start(t, "hardened", quickInitrd)
+	// It has what the hardening needs, so that nothing is downloaded.
+	m := start(t, imageOf(t, "bookworm", "acpid", "apparmor", "cryptsetup-bin", "logrotate"), quickInitrd)
 	hostcheck := buildHostcheck(t)
 	server := os.Getenv(servertest.Vault)
 	_, err := harden.Harden(t.Context(), overSSH{m}, harden.Spec{

@@ -7,14 +7,13 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const recoveryKey = "cbdefghi-jklnrtuv-cbdefghi-jklnrtuv-cbdefghi-jklnrtuv-cbdefghi-jklnrtuv"
 
-// formatAsNode gives a disk the partitions that a recovery needs. TestEncryptedData shows that a real node's key opens its own.
+// formatAsNode gives a disk the partitions that a recovery needs. TestProtectedNode shows that a real node's key opens its own.
 const formatAsNode = `
 	printf 'label: gpt\nsize=64M, name=strongroom-var\nname=strongroom-vault\n' | sfdisk /dev/disk/by-id/virtio-node
 	udevadm settle
@@ -29,11 +28,9 @@ const formatAsNode = `
 	udevadm settle
 	cryptsetup close new`
 
-// TestDataIsRecoveredFromADisk needs a machine of its own, because the commands use the kernel's device mapper.
-func TestDataIsRecoveredFromADisk(t *testing.T) {
-	t.Parallel()
+// recoverData needs a virtual machine with the empty disk "node", because the commands use the kernel's device mapper.
+func recoverData(t *testing.T, m *Machine) {
 	page := docstest.Follow(t, "docs/operate/disks.md")
-	m := start(t, "recovery", "", must.Get(qemu.NewEmptyDisk(t.Context(), t.TempDir(), "node", 256<<20)))
 	asRoot := func(script, keys string) string {
 		must.Get(m.Run(t.Context(), "cat >script", script))
 		return must.Get(m.Run(t.Context(), "sudo sh -e script", keys))

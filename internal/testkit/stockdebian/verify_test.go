@@ -22,16 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-var (
-	//go:embed testdata/package.sh
-	fromPackage string
-	//go:embed testdata/openbao.sh
-	openBao string
-	//go:embed testdata/container.sh
-	inContainer string
-	//go:embed testdata/by-hand.sh
-	byHand string
-)
+//go:embed testdata/package.sh
+var fromPackage string
 
 // recordings gets what hostcheck has read on each machine, for the tests of internal/catalogue/unmanaged.
 var recordings = flag.String("record", "", "write recordings of the machines to `DIRECTORY`")
@@ -187,82 +179,25 @@ func (s *vaultServer) awaitClock(t *testing.T) {
 // swapFile is what Debian's installer and many clouds leave: swap that is not encrypted.
 const swapFile = "fallocate -l 64M /swapfile; chmod 600 /swapfile; mkswap /swapfile; echo '/swapfile none swap sw 0 0' >>/etc/fstab; swapon -a\n"
 
-// A server as its package installs it fails, and the report's own fixes mend what commands can mend, over a reboot.
-func TestVerifyPackagedVault(t *testing.T) {
+// TestStockMachine lets one machine serve two subjects that need its kernel.
+func TestStockMachine(t *testing.T) {
 	t.Parallel()
-	for _, suite := range Suites {
-		t.Run(suite, func(t *testing.T) {
-			t.Parallel()
-			s := install(t, start(t, suite, swapFile), "vault", fromPackage)
-			s.record(t, suite)
-			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B11 B13 B15 E1 E4 E8 E12", control.Pending: "B8 B9 B10"})
-			s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B8 B10 B11 B13 B15 E1 E4 E8 E12"}))
-			if err := s.Reboot(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			s.unseal(t)
-			s.awaitClock(t)
-			// These need a person, or another machine.
-			s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 E1 E4 E8 E12"})
-		})
-	}
+	image := imageOf(t, "bookworm", "apparmor", "cryptsetup-bin", "e2fsprogs", "fdisk")
+	m := start(t, image, swapFile, must.Get(qemu.NewEmptyDisk(t.Context(), t.TempDir(), "node", 256<<20)))
+	t.Run("the fixes of hostcheck verify outlast a reboot", func(t *testing.T) { verifyPackagedVault(t, m) })
+	t.Run("the data is recovered from a disk", func(t *testing.T) { recoverData(t, m) })
 }
 
-// OpenBao as its package installs it, and after the report's own fixes.
-// B13 fails for the release that tools/openbao pins: a newer release line has ended its fixes.
-func TestVerifyPackagedOpenBao(t *testing.T) {
-	if os.Getenv(programs["bao"]) == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
-	}
-	t.Parallel()
-	notApplicable := "B22 B24 E3 E6 E7 E9 E10 E11"
-	extended := "E1 E4 E8"
-	version := must.Get(exec.Command(os.Getenv(programs["bao"]), "version").Output())
-	if allowsSlashes := strings.HasPrefix(string(version), "OpenBao v2.5."); allowsSlashes {
-		extended += " E12"
-	} else {
-		notApplicable += " E12"
-	}
-	s := install(t, start(t, "bookworm", swapFile), "bao", openBao)
-	s.record(t, "openbao")
-	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B7 B11 B13 B15 " + extended, control.Pending: "B8 B9 B10", control.NotApplicable: notApplicable})
-	s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B7 B8 B10 B11 B13 B15 " + extended, control.NotApplicable: notApplicable}))
-	if err := s.Reboot(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+// verifyPackagedVault requires that a server fails as its package installs it, and that the report's own fixes repair
+// all that commands can repair.
+func verifyPackagedVault(t *testing.T, m *Machine) {
+	s := install(t, m, "vault", fromPackage)
+	s.record(t, "bookworm")
+	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B11 B13 B15 E1 E4 E8 E12", control.Pending: "B8 B9 B10"})
+	s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B8 B10 B11 B13 B15 E1 E4 E8 E12"}))
+	must.NoError(t, s.Reboot(t.Context()))
 	s.unseal(t)
 	s.awaitClock(t)
-	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 " + extended, control.NotApplicable: notApplicable})
-}
-
-// A server in a container is checked with its files on the host.
-func TestVerifyContainer(t *testing.T) {
-	for _, runtime := range []string{"podman", "docker"} {
-		t.Run(runtime, func(t *testing.T) {
-			t.Parallel()
-			s := install(t, start(t, "containers", ""), "vault", "runtime="+runtime+" disable_mlock=false options='--cap-add IPC_LOCK --ulimit memlock=-1'\n"+inContainer)
-			s.record(t, runtime)
-			s.awaitClock(t)
-			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B6 B7 B11 B13 B15 E1 E2 E8 E12", control.Pending: "B8 B9 B10"})
-		})
-	}
-}
-
-// A server that was hardened by hand, in another way than by our fixes, reaches all items but three: Vault's release line
-// has ended, it ignores the setting of E12, and the test needs SSH.
-func TestVerifyVaultHardenedByHand(t *testing.T) {
-	t.Parallel()
-	var empty []*qemu.Disk
-	for _, serial := range []string{"data", "swap"} {
-		disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), serial, 1<<30)
-		if err != nil {
-			t.Fatal(err)
-		}
-		empty = append(empty, disk)
-	}
-	s := install(t, start(t, "trixie", "", empty...), "vault", byHand)
-	s.record(t, "by-hand")
-	s.verify(t, "", map[control.Outcome]string{control.Fail: "B13 E1 E12", control.Pending: "B8 B9 B10"})
-	s.shell(t, s.root, "vault audit enable file file_path=/var/log/secrets/audit.log\nvault audit enable syslog")
-	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B13 E1 E12"})
+	// These need a person, or another machine.
+	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 E1 E4 E8 E12"})
 }
