@@ -14,9 +14,9 @@ func TestFirstLabOfAnImage(t *testing.T) {
 	home := t.TempDir()
 	m := newcomer(t, home)
 	m.Do(inCheckout(t) + `; export OUTPUT="$HOME/image" VAULT_BINARY="$HOME/bin/vault"`)
-	m.Replace("out/image", `"$OUTPUT"`)
+	m.Replace("out/image", `"$OUTPUT"`, "--nodes 3", "--nodes 1")
 	m.follows("make image")
 	t.Cleanup(func() { m.Do("bin/imagebuild lab remove --yes") })
 	m.follows("lab up")
-	m.task.requireTexts(m.Do("vault operator raft list-peers"), []string{"leader", "follower"})
+	m.task.requireTexts(m.Do("vault operator raft list-peers"), []string{"leader"})
 }

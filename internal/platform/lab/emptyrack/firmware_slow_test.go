@@ -9,13 +9,11 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/operate/redfish"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/pxe"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -25,17 +23,10 @@ import (
 // banner is what the boot file, Debian's iPXE, prints when it starts.
 const banner = "iPXE initialising devices"
 
-// bootFiles returns a directory with the boot file as boot.efi, and in boot.iso.
+// bootFiles returns a directory with the boot file as boot.efi.
 func bootFiles(t *testing.T) string {
 	dir := t.TempDir()
-	script := exec.Command("sh", "-ec", `cp /usr/lib/ipxe/snponly.efi boot.efi; mkdir tree
-		mformat -C -f 1440 -i tree/esp.img ::; mmd -i tree/esp.img ::EFI ::EFI/BOOT
-		mcopy -i tree/esp.img boot.efi ::EFI/BOOT/BOOTX64.EFI
-		xorriso -as mkisofs -quiet -e esp.img -no-emul-boot -o boot.iso tree`)
-	script.Dir = dir
-	if out, err := script.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "boot.efi"), must.Get(os.ReadFile("/usr/lib/ipxe/snponly.efi")), 0o600))
 	return dir
 }
 
@@ -51,20 +42,18 @@ func awaitConsole(t *testing.T, m *Machine, text string) {
 	}))
 }
 
+// TestRackInstallsAndErasesAMachine in internal/e2e/boot has a virtual medium, and Secure Boot.
 func TestFirmwareStartsTheBootFile(t *testing.T) {
 	for _, c := range []struct {
-		name       string
-		method     redfish.Method
-		file       string
-		secureBoot bool
-		want       string
+		name   string
+		method redfish.Method
+		file   string
+		want   string
 	}{
 		// iPXE asks the proxy again, and reports the script that it has fetched.
-		{"by PXE through the proxy", redfish.PXE, "", false, "the script runs"},
-		{"by HTTP with the URL from the BMC", redfish.HTTP, "boot.efi", false, banner},
-		{"by HTTP with the URL from the proxy", redfish.HTTP, "", false, banner},
-		{"from the virtual medium", redfish.Medium, "boot.iso", false, banner},
-		{"unless Secure Boot forbids it", redfish.Medium, "boot.iso", true, "Access Denied"},
+		{"by PXE through the proxy", redfish.PXE, "", "the script runs"},
+		{"by HTTP with the URL from the BMC", redfish.HTTP, "boot.efi", banner},
+		{"by HTTP with the URL from the proxy", redfish.HTTP, "", banner},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !nstest.Inside(t) {
@@ -88,10 +77,6 @@ func TestFirmwareStartsTheBootFile(t *testing.T) {
 			}
 			m := r.Machines[0]
 			client := connect(t, m)
-			if c.secureBoot {
-				_, err := client.Enrol(t.Context(), secureboottest.Certificate(t, secureboottest.Key(t, 2048)))
-				must.NoError(t, err)
-			}
 			must.NoError(t, client.BootOnce(t.Context(), c.method, url))
 			must.NoError(t, client.PowerOn(t.Context()))
 			awaitConsole(t, m, c.want)
