@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -22,7 +23,7 @@ import (
 // requireAttested verifies the attestation of a running node against the measurements of its bake, and that manipulated ones fail.
 func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), answerTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
@@ -37,10 +38,15 @@ func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 		}
 		return d
 	}
-	statement := measurementsOf(imageDir)
-	trusted := node.Config().SecureBoot
-	hasOnlyTheBundle := trusted != nil && bytes.Equal(trusted.DB, enrolled(t, imageDir).DB)
-	if !hasOnlyTheBundle {
+	text, err := os.ReadFile(filepath.Join(imageDir, measure.FileName))
+	if err != nil {
+		t.Fatal(err)
+	}
+	statement, err := measure.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if node.Config().SecureBoot == nil {
 		for i := range statement.Kernels {
 			statement.Kernels[i].Firmware = nil // PCR 7 is expected of a firmware that has enrolled the bundle
 		}

@@ -32,7 +32,6 @@ func TestBoot(t *testing.T) {
 	measurements := must.Get(os.ReadFile(filepath.Join(dir, measure.FileName)))
 	config := qemu.Config{
 		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: qemu.NewUUID(),
-		Alone:      true, // The other machine of `make test` stops early.
 		SecureBoot: enrolled(t, dir), TPM: must.Get(qemu.NewTPM(t.TempDir())),
 		Credentials: []qemu.Credential{{Name: identity.CredentialMeasurements, Value: reference.NewSecret(measurements)}},
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestPoweredOffNodeRetiresOnlyIfTheClusterCanLoseIt(t *testing.T) {
-	s := newSiteWith(t, servertest.Variable(), nil, func(s *site, _ *world.Image, _ string) {
+	s := newSite(t, servertest.Variable(), func(s *site) {
 		s.credentials = map[string][]byte{node.CredentialConfig: []byte(config + "retire \"shutdown\" {}\n")}
 	})
 	if s == nil {
