@@ -35,7 +35,6 @@ var kitRules = []kitRule{
 		examples: []string{"func eventually(", "for end := time.Now().Add(limit); !done(); time.Sleep(pause) {"},
 		exceptions: map[string]string{
 			"internal/cluster/withdraw_slow_test.go": "it checks that something does not happen for a while",
-			"internal/e2e/boot/cluster_test.go":      "its waits also end with a context",
 		},
 	},
 	{
@@ -57,7 +56,7 @@ var kitRules = []kitRule{
 		patterns: []string{`x509\.CreateCertificate\(`},
 		examples: []string{"x509.CreateCertificate(rand.Reader, c, c, public, key)"},
 		exceptions: map[string]string{
-			"internal/e2e/boot/secureboot_boot_test.go": "its certificate is made once for the package, outside any test",
+			"internal/e2e/boot/keys_test.go": "its certificate is made once for the package, outside any test",
 		},
 	},
 	{
