@@ -24,7 +24,8 @@ type chapter struct {
 }
 
 // `make test` has every emergency, and every operation in its usual form. The rekeys come after the new machines, because a
-// server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, and no further tasks.
+// server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, the first root CA,
+// and no further tasks.
 var chapters = []chapter{
 	quick("lab", (*team).useLab),
 	slow("drill", (*team).drillDeadNode),
@@ -37,7 +38,6 @@ var chapters = []chapter{
 	quick("upgrade", planned("docs/operate/upgrade.md", (*task).upgradeNodes)),
 	slow("logs", planned("docs/operate/logs.md", (*task).shipLogs)),
 	slow("machines", planned("docs/operate/machines.md", (*task).changeMachines)),
-	quick("root-ca", planned("docs/operate/certificates.md", (*task).changeRootCA)),
 	slow("certificates", planned("docs/operate/certificates.md", (*task).keepCertificates)),
 
 	emergencyOf("power-cut", (*emergency).cutPower),
@@ -51,6 +51,7 @@ var chapters = []chapter{
 	emergencyOf("roll-back", (*emergency).damageData),
 	emergencyOf("lost-share", (*emergency).loseShare),
 
+	quick("root-ca", planned("docs/operate/certificates.md", (*task).changeRootCA)),
 	slow("key-holders", planned("docs/operate/key-holders.md", (*task).keepKeys, noActiveNode)),
 	slow("seals", planned("docs/operate/seals.md", (*task).changeSeal, noActiveNode)),
 	slow("bucket", planned("docs/operate/machines.md", (*task).useBucket)),
