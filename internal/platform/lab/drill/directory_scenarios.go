@@ -72,7 +72,7 @@ func (s *Session) loseLogins(ctx context.Context) (story string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("generate a root token: %w", err)
 	}
-	story, err = loseLogins(ctx, root.api, cmp.Or(s.run.Provider.Cluster().AuthMount, "cert"), root.CA)
+	story, err = loseLogins(ctx, root.api, cmp.Or(s.run.Provider.Cluster().AuthMount, "cert"))
 	notRevoked := root.api(context.WithoutCancel(ctx), http.MethodPut, "auth/token/revoke-self", nil, nil)
 	return story, errors.Join(err, notRevoked)
 }

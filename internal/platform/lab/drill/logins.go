@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -32,18 +33,29 @@ func changeRoles(ctx context.Context, api roles.API, mount string, plan func(rol
 	})
 }
 
-// loseLogins replaces a CA in all roles. The API needs a root token.
-func loseLogins(ctx context.Context, api roles.API, mount string, ca []byte) (string, error) {
+// trustedBeside returns the other CAs of the roles that trust one.
+func trustedBeside(ca *x509.Certificate, all roles.Roles) (others []*x509.Certificate) {
+	for _, r := range all.Ours {
+		if slices.ContainsFunc(r.CAs, ca.Equal) {
+			others = append(others, r.CAs...)
+		}
+	}
+	return slices.DeleteFunc(others, ca.Equal)
+}
+
+// loseLogins replaces the cluster's CAs in all roles. The API needs a root token.
+func loseLogins(ctx context.Context, api roles.API, mount string) (string, error) {
 	lost, err := pki.New("A CA whose key is lost", time.Now().AddDate(0, 3, 0))
 	if err != nil {
 		return "", err
 	}
+	wrong := certificatesOf(lost.Certificate)
 	err = changeRoles(ctx, api, mount, func(all roles.Roles) (roles.Plan, error) {
-		return all.Trust(certificatesOf(lost.Certificate), nil, time.Now())
+		return all.Trust(wrong, nil, time.Now())
 	})
 	if err == nil {
 		err = changeRoles(ctx, api, mount, func(all roles.Roles) (roles.Plan, error) {
-			return all.Distrust(certificatesOf(ca), nil, nil, time.Now())
+			return all.Distrust(trustedBeside(wrong[0], all), nil, nil, time.Now())
 		})
 	}
 	if err == nil {
