@@ -50,14 +50,14 @@ func TestAnnouncements(t *testing.T) {
 		a.listen(ctx)
 		done := make(chan error, 1)
 		go func() { done <- a.loop(ctx, nil) }()
-		time.Sleep(settleTime + time.Minute + time.Second)
+		synctest.Sleep(settleTime + time.Minute + time.Second)
 
 		m.host = check.Fail
 		before, began := len(looks), time.Now()
 		changed(watch.Systemd)
 		changed(watch.Mounts)
 		changed(watch.Mounts)
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		switch {
 		case len(looks) != before+1:
 			t.Errorf("%d looks for what belongs together", len(looks)-before)
@@ -68,13 +68,13 @@ func TestAnnouncements(t *testing.T) {
 			t.Errorf("the journal says that %q has announced it", announced)
 		}
 		m.host = check.Pass
-		time.Sleep(2 * a.Interval)
+		synctest.Sleep(2 * a.Interval)
 		if announced != "reading" {
 			t.Errorf("the journal says that %q has announced what nobody has", announced)
 		}
 
 		// What changes while the agent looks may have been read before: it looks again.
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		before = len(looks)
 		during = func() {
 			during = func() {}
@@ -82,17 +82,17 @@ func TestAnnouncements(t *testing.T) {
 			changed(watch.Nftables)
 		}
 		changed(watch.Routes)
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		if len(looks) != before+2 || announced != "nftables routes" {
 			t.Errorf("%d looks, announced by %q", len(looks)-before, announced)
 		}
 		m.host = check.Pass
 
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		before = len(looks)
 		for range 6000 {
 			changed(watch.Routes)
-			time.Sleep(10 * time.Millisecond)
+			synctest.Sleep(10 * time.Millisecond)
 		}
 		if n := len(looks) - before; n < 12 || n > 24 {
 			t.Errorf("%d looks in a minute of announcements", n)
@@ -105,7 +105,7 @@ func TestAnnouncements(t *testing.T) {
 			time.Sleep(slow)
 		}
 		before = len(looks)
-		time.Sleep(10 * (slow + a.Interval))
+		synctest.Sleep(10 * (slow + a.Interval))
 		if n := len(looks) - before; n < 9 || n > 11 {
 			t.Errorf("%d slow looks in the time of ten", n)
 		}

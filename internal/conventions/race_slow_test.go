@@ -16,6 +16,9 @@ import (
 
 var startsGoroutine = regexp.MustCompile(`(?m)^\s*go \S+\(|\.(Go|AfterFunc)\(`)
 
+// sequential matches tests that would take many minutes with the detector, and only repeat the same calls with other data.
+const sequential = "^Test(EveryCheckCanFail|EveryFragmentOfAControlIsProven|PrometheusRules)"
+
 // TestNoDataRace runs the unit tests of every package that starts goroutines with the race detector.
 func TestNoDataRace(t *testing.T) {
 	var concurrent []string
@@ -32,7 +35,8 @@ func TestNoDataRace(t *testing.T) {
 	}
 
 	// The detector needs cgo. With these flags the tests are static and resolve names in Go, as our programs do.
-	flags := []string{"test", "-race", "-vet=off", "-tags=netgo,osusergo", "-ldflags=-linkmode=external -extldflags=-static", "-timeout=30m"}
+	flags := []string{"test", "-race", "-vet=off", "-tags=netgo,osusergo", "-ldflags=-linkmode=external -extldflags=-static", "-timeout=30m",
+		"-skip=" + sequential}
 	test := exec.CommandContext(t.Context(), "go", append(flags, concurrent...)...)
 	test.Dir = tooltest.Root(t)
 	test.Env = append(os.Environ(), "CGO_ENABLED=1")
