@@ -3,10 +3,8 @@
 package story
 
 import (
-	"fmt"
 	"os"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -19,52 +17,45 @@ match { name = "eth0" }
 }
 }`
 
-// TestMachinesKeepTheirDataAtOtherAddresses follows docs/operate/machines.md#change-an-address with one key holder.
-func TestMachinesKeepTheirDataAtOtherAddresses(t *testing.T) {
+// changeStaticAddresses follows docs/operate/machines.md#change-an-address.
+func (l auditedLab) changeStaticAddresses() {
 	const inventory = "try/" + containersFile
 	const listDisks = "ls -d try/lab.state/try-*"
-	u := newUser(t, emptyDisk(t), "--platform container")
-	u.start()
-	disks := u.types(listDisks)
+	disks := l.types(listDisks)
 	move := func(oldAndNew ...string) {
 		for i := 0; i < len(oldAndNew); i += 2 {
-			u.edit(inventory, `"10\.0\.2\.`+oldAndNew[i]+"/", `"10.0.2.`+oldAndNew[i+1]+"/")
+			l.edit(inventory, `"10\.0\.2\.`+oldAndNew[i]+"/", `"10.0.2.`+oldAndNew[i+1]+"/")
 		}
 	}
 
-	var written []string
 	for _, c := range []struct {
 		name    string
 		change  func()
 		prints  string
 		members string // the last parts of their addresses
 	}{
-		{"one lease", func() { move("66", "76") }, "Let try-2 join at 10.0.2.76", "65 76 67"},
-		{"a network block", func() { u.edit(inventory, `auth "cert" \{\}`, "$0\n"+staticNetwork) }, "and restarted", "65 76 67"},
+		{"a network block", func() { l.edit(inventory, `auth "cert" \{\}`, "$0\n"+staticNetwork) }, "and restarted", "65 66 67"},
 		{"one address and its name", func() {
-			move("76", "66")
-			u.edit(inventory, `machine "try-2"`, `machine "second"`)
-		}, "Let second join at 10.0.2.66", "65 66 67"},
+			move("66", "76")
+			l.edit(inventory, `machine "try-2"`, `machine "second"`)
+		}, "Let second join at 10.0.2.76", "65 76 67"},
 		{"all, after an interruption", func() {
-			move("65", "85", "66", "86", "67", "87")
-			u.killUpAt("[3/7] STOP THE SERVER")
+			move("65", "85", "76", "86", "67", "87")
+			l.killUpAt("[3/7] STOP THE SERVER")
 		}, "RESTART ALL SERVERS", "85 86 87"},
 		{"all, while they are off", func() {
-			u.types("imagebuild lab kill try --yes")
+			l.types("imagebuild lab kill try --yes")
 			move("85", "95", "86", "96", "87", "97")
 		}, "a seed for the new address", "95 96 97"},
 	} {
-		secret := fmt.Sprint("secret/", len(written))
-		written = append(written, secret)
-		u.types(login + "vault kv put " + secret + " password=example")
 		c.change()
-		u.types("! imagebuild status try", "imagebuild up try")
-		u.types(up, c.prints, "serves with 3 of 3 nodes")
-		u.types(upToDate)
-		u.types(login + "for secret in " + strings.Join(written, " ") + "; do vault kv get $secret; done")
-		u.types(login + "for host in " + c.members + "; do vault operator raft list-peers | grep 10.0.2.$host:; done")
-		if now := u.types(listDisks); now != disks {
-			t.Fatalf("%s: the disks were %s", c.name, disks)
+		l.types("! imagebuild status try", "imagebuild up try")
+		l.types(up, c.prints, "serves with 3 of 3 nodes")
+		l.types(upToDate)
+		l.writer.RequireAllKept(l.t)
+		l.types(login + "for host in " + c.members + "; do vault operator raft list-peers | grep 10.0.2.$host:; done")
+		if now := l.types(listDisks); now != disks {
+			l.t.Fatalf("%s: the disks were %s", c.name, disks)
 		}
 	}
 }

@@ -24,28 +24,6 @@ type auditedLab struct {
 	prometheus *promtest.Watcher
 }
 
-func TestAuditLogReachesTheBucket(t *testing.T) {
-	c := newCompanyWithStore(t)
-	u := install(t, emptyDisk(t))
-	l := startAudited(u, offerBucket(u, c))
-	l.awaitUpload(c)
-	l.rotateAuditLog(l.writer, l.activeNode())
-	l.upgrade()
-	l.requireCalm()
-
-	// The entries of the outage must also outlast a power cut.
-	c.store.Stop(syscall.SIGKILL)
-	l.writer.requireWrites(l.t)
-	l.types("imagebuild lab kill try --yes")
-	c.startStore("secret-of-the-store")
-	l.resume()
-
-	l.replaceActiveNode()
-	l.destroy()
-	l.types("rm -rf try/backups") // A fresh clone has only the bucket.
-	l.writer.requireInLog(l.user, mark{})
-}
-
 // Only a virtual machine enforces the AppArmor profiles of the upload and of the operator's download.
 func TestAuditLogLeavesAVirtualMachine(t *testing.T) {
 	c := newCompanyWithStore(t)
@@ -68,15 +46,6 @@ func offerBucket(u *user, c *company) string {
 		` --backup-access-key vault --backup-secret-key-file "$COMPANY/secret-key"`, network.HostName, c.storePort)
 }
 
-func startAudited(u *user, flags string) auditedLab {
-	u.writeDirectory("--platform container " + flags)
-	u.start()
-	l := auditedLab{user: u, writer: startWriter(u, "try")}
-	l.prometheus = promtest.Watch(u.t, filepath.Join(u.home, "try"))
-	l.prometheus.AwaitService(u.t, 3)
-	return l
-}
-
 func (l auditedLab) activeNode() string {
 	return strings.TrimSpace(l.types(`imagebuild node status try 2>/dev/null | awk '/ active / {print $1}'`))
 }
@@ -84,7 +53,7 @@ func (l auditedLab) activeNode() string {
 // awaitUpload requires that the entries up to now reach the bucket, although nobody asks for that.
 func (l auditedLab) awaitUpload(c *company) {
 	written := time.Now()
-	l.writer.requireWrites(l.t)
+	l.writer.RequireWrites(l.t)
 	eventually.True(l.t, "the bucket has the entries", lookingTime, func() bool {
 		for _, path := range must.Get(filepath.Glob(c.path("store/backups/try/audit/try/*/*"))) {
 			piece, err := audittrail.ParseName(filepath.Base(path))
@@ -97,14 +66,19 @@ func (l auditedLab) awaitUpload(c *company) {
 	l.t.Logf("the entries have reached the bucket after %s", time.Since(written).Round(time.Second))
 }
 
-func (l auditedLab) resume() {
+// loseBucketAndPower leaves entries on the nodes that must outlast a power cut.
+func (l auditedLab) loseBucketAndPower(c *company) {
+	c.store.Stop(syscall.SIGKILL)
+	l.writer.RequireWrites(l.t)
+	l.types("imagebuild lab kill try --yes")
+	c.startStore("secret-of-the-store")
 	l.types(up)
 	l.requireCalm(noActiveNode)
 }
 
-// requireCalm requires service, and that no other critical alerts have fired since the last call.
+// requireCalm requires service, every write, and that no other critical alerts have fired since the last call.
 func (l auditedLab) requireCalm(alerts ...string) {
-	l.writer.requireWrites(l.t)
+	l.writer.RequireAllKept(l.t)
 	l.prometheus.AwaitService(l.t, 3)
 	l.prometheus.RequireNoPage(l.t, alerts...)
 }
@@ -118,5 +92,5 @@ func (l auditedLab) replaceActiveNode() {
 // destroy leaves the client running, so that the last answers precede the end of the servers only just.
 func (l auditedLab) destroy() {
 	l.types("imagebuild destroy try --yes --cluster try")
-	l.writer.stop()
+	l.writer.Stop()
 }

@@ -33,13 +33,17 @@ func TestFirstDayInACompany(t *testing.T) {
 	d.connectProvider()
 	d.admitTeam()
 	d.admitApplication()
+	j := jobs{d.user, d.page}
+	j.admit()
 
 	d.upgrade()
 	d.requireLogins()
+	j.outlastAdmin()
 
 	d.loseEverythingButTheBucket()
 	d.restore()
 	d.requireLogins()
+	j.dismiss()
 
 	d.tearDown()
 	for _, host := range []string{"deb.debian.org", storeName} {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
@@ -27,27 +26,27 @@ const (
 	samePlan  = asCI + login + "terraform plan -detailed-exitcode"
 )
 
-// TestJobsHaveLoginsOfTheirOwn follows a provisioner and a fetcher through the removal of an admin, a restore, and their own.
-func TestJobsHaveLoginsOfTheirOwn(t *testing.T) {
-	j := jobs{newUser(t, emptyDisk(t), "--platform container --nodes 1"), docstest.Follow(t, "docs/start/logins.md")}
+// admit needs a cluster that serves.
+func (j jobs) admit() {
 	j.environment = append(j.environment, "CHECKPOINT_DISABLE=1")
 	j.makeKey("bob.txt", "admins/bob")
-	j.start()
-
 	j.makeKey("backup-job.txt", "fetchers/backup-job")
 	j.types(j.guide("age-keygen"), "Let the provisioner terraform log in")
 	j.types(upToDate)
 	j.provision()
 	j.fetch()
+}
 
+// outlastAdmin removes an admin, who may know the provisioner's login.
+func (j jobs) outlastAdmin() {
 	j.keepToken()
 	j.types("rm try/keys/admins/bob.pub; "+up, "End the earlier login of the provisioner terraform")
 	j.requireTokenRevoked()
 	j.types(samePlan)
 	j.fetch()
+}
 
-	j.backUpAndRemove()
-	j.restore()
+func (j jobs) dismiss() {
 	j.types(samePlan)
 	j.types(asCI + login + "terraform destroy -auto-approve")
 

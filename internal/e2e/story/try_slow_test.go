@@ -42,6 +42,10 @@ func (u *user) removeAtEnd(dir string) {
 
 func (u *user) start() {
 	u.types(up, "Test its restore")
+	u.storeFirstSecret()
+}
+
+func (u *user) storeFirstSecret() {
 	u.types(login + "vault secrets enable -path=secret kv-v2")
 	u.types(upToDate)
 	u.types(login + "vault kv put secret/first password=example")

@@ -3,171 +3,66 @@
 package story
 
 import (
-	"context"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/hashicorp/vault/api"
+
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/writertest"
 )
 
 const (
-	numberedFolder = "secret/numbered"
-	numberedData   = "secret/data/numbered/"
-	writePause     = 500 * time.Millisecond
+	numberedFolder = writertest.Engine + "/" + writertest.Folder
+	numberedData   = writertest.Engine + "/data/" + writertest.Folder + "/"
 )
 
-// writer is an application that writes one new secret after the other, and remembers which were acknowledged. It follows
-// no redirect, so it never leaves this computer.
+// writer is the application of a lab.
 type writer struct {
+	*writertest.Writer
 	cluster   string // the name of the directory
 	directory string
 	token     string
-	stop      func()
-
-	mu           sync.Mutex
-	acknowledged []string
-	read         int // so many of them were read back
 }
 
 func startWriter(u *user, cluster string) *writer {
 	u.types(`variables=$(imagebuild login ` + cluster + `); eval "$variables"
-		echo 'path "secret/*" { capabilities = ["create", "read", "list"] }' | vault policy write writer -
+		echo '` + writertest.Policy + `' | vault policy write writer -
 		vault token create -orphan -policy=writer -ttl=24h -field=token >writer-token`)
 	w := &writer{cluster: cluster, directory: filepath.Join(u.home, cluster), token: u.read("writer-token")}
-	ctx, cancel := context.WithCancel(u.t.Context())
-	var writing sync.WaitGroup
-	writing.Go(func() { w.write(ctx) })
-	w.stop = func() {
-		cancel()
-		writing.Wait()
-	}
-	u.t.Cleanup(w.stop)
+	w.Writer = writertest.Start(u.t, writertest.Options{Connect: w.connect})
 	return w
 }
 
 // connect returns a client of the lab's entrance to the active node. The port and the CA change in some chapters, and while
 // the lab has no port, the client's requests fail.
-func (w *writer) connect() *servertest.Client {
+func (w *writer) connect() *api.Client {
 	port, _ := os.ReadFile(filepath.Join(w.directory, stateDir, "port-to-:8200"))
 	ca, _ := os.ReadFile(filepath.Join(w.directory, "keys/ca.pem"))
-	client := servertest.NewClient("https://127.0.0.1:"+string(port), ca)
-	client.HTTP.Timeout = 15 * time.Second
-	client.TLS.ServerName = "vault.lab"
-	client.Token = w.token
-	return client
-}
-
-// numbered is a secret, whose value is its name.
-type numbered struct {
-	Data struct {
-		Name string `json:"name"`
-	} `json:"data"`
-}
-
-func (w *writer) write(ctx context.Context) {
-	client := w.connect()
-	count := 0
-	for range wait.Every(writePause).Attempts(ctx) {
-		count++
-		var secret numbered
-		secret.Data.Name = fmt.Sprint(count)
-		if client.Try(http.MethodPut, numberedData+secret.Data.Name, secret, nil) != nil {
-			client.HTTP.CloseIdleConnections()
-			client = w.connect()
-			continue
-		}
-		w.mu.Lock()
-		w.acknowledged = append(w.acknowledged, secret.Data.Name)
-		w.mu.Unlock()
-	}
+	return writertest.Direct("https://127.0.0.1:"+cmp.Or(string(port), "0"), "vault.lab", ca, w.token)
 }
 
 // sendLongRequest makes the audit log grow by about 80 kB, because the server hashes each value.
-func (w *writer) sendLongRequest(t testing.TB, client *servertest.Client) {
-	values := map[string]any{"data": map[string]any{"list": slices.Repeat([]string{"a"}, 1000)}}
-	client.Write(t, "secret/data/long/"+rand.Text(), values, nil)
+func (w *writer) sendLongRequest(t testing.TB, client *api.Client) {
+	values := map[string]any{"list": slices.Repeat([]string{"a"}, 1000)}
+	_, err := client.KVv2(writertest.Engine).Put(t.Context(), "long/"+rand.Text(), values)
+	must.NoError(t, err)
 }
 
-func (w *writer) written() []string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.acknowledged)
-}
-
-// requireWrites waits until further writes are acknowledged.
-func (w *writer) requireWrites(t testing.TB) {
-	t.Helper()
-	want := len(w.written()) + 3
-	eventually.True(t, "further writes are acknowledged", lookingTime, func() bool { return len(w.written()) >= want })
-}
-
-// absent returns those of the acknowledged writes that the cluster does not list.
-func (w *writer) absent(t testing.TB, acknowledged []string) []string {
-	var list struct{ Data struct{ Keys []string } }
-	eventually.Succeeds(t, "list the secrets", lookingTime, func() error {
-		return w.connect().Try("LIST", "secret/metadata/numbered", nil, &list)
-	})
-	slices.Sort(list.Data.Keys)
-	return slices.DeleteFunc(slices.Clone(acknowledged), func(name string) bool {
-		_, isListed := slices.BinarySearch(list.Data.Keys, name)
-		return isListed
-	})
-}
-
-// requireAllKept requires that the cluster lists every acknowledged write, and reads those that it has not read before.
-func (w *writer) requireAllKept(t testing.TB) {
-	t.Helper()
-	w.requireWrites(t)
-	all := w.written()
-	if lost := w.absent(t, all); len(lost) > 0 {
-		t.Fatalf("these acknowledged writes are lost: %v", lost)
-	}
-	client := w.connect()
-	defer client.HTTP.CloseIdleConnections()
-	for _, name := range all[w.read:] {
-		var response struct{ Data numbered }
-		client.Call(t, http.MethodGet, numberedData+name, nil, &response)
-		if response.Data.Data.Name != name {
-			t.Fatalf("the acknowledged write %s reads as %+v", name, response)
-		}
-	}
-	t.Logf("the cluster has all %d acknowledged writes, of which %d are new", len(all), len(all)-w.read)
-	w.read = len(all)
-}
-
-// forgetUnsaved is for a return to earlier data. That may lose one run of writes, which began after the last reading.
-func (w *writer) forgetUnsaved(t testing.TB) {
-	t.Helper()
-	w.requireWrites(t)
-	recent := w.written()[w.read:]
-	lost := w.absent(t, recent)
-	if len(lost) == 0 {
-		return
-	}
-	first := slices.Index(recent, lost[0])
-	end := first + len(lost)
-	if end == len(recent) || !slices.Equal(recent[first:end], lost) {
-		t.Fatalf("these acknowledged writes are lost, and some came after the return: %v", lost)
-	}
-	t.Logf("%d writes were newer than the data to which the cluster has returned", len(lost))
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.acknowledged = slices.Delete(w.acknowledged, w.read+first, w.read+end)
-}
+func (w *writer) written() []string                            { return w.Written() }
+func (w *writer) requireWrites(t testing.TB)                   { w.RequireWrites(t) }
+func (w *writer) requireAllKept(t testing.TB)                  { w.RequireAllKept(t) }
+func (w *writer) forgetUnsaved(t testing.TB)                   { w.ForgetUnsaved(t) }
+func (w *writer) absent(t testing.TB, names []string) []string { return w.Absent(t, names) }
 
 // mark is a moment, and the number of writes that were acknowledged before it. The zero value is the beginning.
 type mark struct {
