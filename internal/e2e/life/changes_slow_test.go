@@ -18,6 +18,7 @@ func (s *story) reconfigure() {
 	s.bob.gets(refused, up, "is outdated")
 }
 
+// upgrade follows tearRekey, after which a rekey is due.
 func (s *story) upgrade() {
 	before := s.alice.record().Image
 	s.alice.edits(template, `parameters = \{`, "parameters = {\n    journal_size = \"256M\"")
@@ -43,7 +44,7 @@ func (s *story) upgrade() {
 	after := s.bob.record().Image
 	s.bob.gets(hasSteps, "imagebuild status prod", "Review and commit")
 	s.bob.sharesWith(s.alice, s.carol)
-	status := s.bob.does("imagebuild status prod", after.Version)
+	status := s.bob.gets(hasSteps, "imagebuild status prod", after.Version, "yes, from the backup", "A rekey is due")
 	if strings.Contains(status, before.Version) {
 		s.t.Fatalf("a node still runs the image %s", before.Version)
 	}
