@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"sync"
-	"sync/atomic"
 	"syscall"
 
 	"github.com/google/uuid"
@@ -36,8 +35,7 @@ type Node struct {
 	directory string
 	onDisk    bool // see [Node.UseDisk]
 	console   proctest.Log
-	dataMiB   atomic.Int64 // from the next boot on
-	badImages sync.Map     // see [Node.CloseGate]
+	badImages sync.Map // see [Node.CloseGate]
 
 	mu       sync.Mutex
 	cutPower func() // nil: it is off
@@ -78,10 +76,9 @@ func (n *Node) showFailure() {
 }
 
 func (n *Node) format(dataMiB int) {
-	n.Enlarge(dataMiB)
 	n.w.Shell(`cd $1 && rm -f disk.raw seed.iso && touch disk.raw seed.iso && echo $2 > machine-id &&
-		mount -t tmpfs -o mode=755 none var && mkdir -p var/efi .$3 .$4 && mount -t tmpfs none .$3 && mount -t tmpfs none .$4`,
-		n.directory, uuid.NewString(), servertest.Product().Data, servertest.Product().Audit)
+		mount -t tmpfs -o mode=755 none var && mkdir -p var/efi .$3 .$4 && mount -t tmpfs -o size=$5m none .$3 && mount -t tmpfs none .$4`,
+		n.directory, uuid.NewString(), servertest.Product().Data, servertest.Product().Audit, fmt.Sprint(dataMiB))
 }
 
 // Provide sets systemd's credentials of the next boot, by name. Those of [SealBlock] are added.
@@ -143,9 +140,6 @@ func (n *Node) Operate(power context.Context, button <-chan struct{}) {
 
 // boot runs the machine until it reboots, shuts down or loses its power.
 func (n *Node) boot(power context.Context, button <-chan struct{}) (restarts bool) {
-	if !n.onDisk {
-		n.w.Shell(`mount -o remount,size=$1m $2`, fmt.Sprint(n.dataMiB.Load()), n.Path(servertest.Product().Data))
-	}
 	root := n.load()
 	defer func() { must.Do(syscall.Unmount(root.Directory, syscall.MNT_DETACH)) }()
 	network := must.Get(os.Open(networkOf(n.name)))
@@ -182,9 +176,6 @@ func (n *Node) Erase(dataMiB int) {
 
 // DeleteData empties the data partition of a machine that is off. Its journal stays for the test to read.
 func (n *Node) DeleteData() { n.w.Shell(`umount $1`, n.Path(servertest.Product().Data)) }
-
-// Enlarge sets the size that the data partition has from the next boot on.
-func (n *Node) Enlarge(dataMiB int) { n.dataMiB.Store(int64(dataMiB)) }
 
 // Move gives the machine another address.
 func (n *Node) Move(address string) {

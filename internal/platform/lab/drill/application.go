@@ -42,8 +42,6 @@ type Tracker interface {
 
 // Application is the [Tracker] in a lab's background process. It writes to the cluster while its record has a story.
 type Application struct {
-	connect func(Record) roles.API
-
 	saving sync.Mutex
 	stop   func() // waits for the end of the writes
 
@@ -53,7 +51,7 @@ type Application struct {
 
 // NewApplication returns an application that writes to the endpoint in its record.
 func NewApplication() *Application {
-	return &Application{connect: func(r Record) roles.API { return r.Endpoint.api }, stop: func() {}}
+	return &Application{stop: func() {}}
 }
 
 // LoadDrill implements [Tracker].
@@ -105,7 +103,7 @@ func (a *Application) start(r Record) {
 		defer close(done)
 		for ctx.Err() == nil && len(r.Acknowledged) < mostWrites {
 			began := time.Now()
-			_ = r.write(ctx, a.connect(r)) // the cluster is broken on purpose
+			_ = r.write(ctx, r.Endpoint.api) // the cluster is broken on purpose
 			a.publish(r)
 			_ = wait.Sleep(ctx, min(200*time.Millisecond+10*time.Since(began), 5*time.Second))
 		}

@@ -33,8 +33,8 @@ type Endpoint struct {
 }
 
 // transport keeps no connection, because the machines come and go.
-func (e Endpoint) transport(own ...tls.Certificate) *http.Transport {
-	config := &tls.Config{RootCAs: certificates.Pool(e.CA), Certificates: own, MinVersion: tls.VersionTLS12}
+func (e Endpoint) transport() *http.Transport {
+	config := &tls.Config{RootCAs: certificates.Pool(e.CA), MinVersion: tls.VersionTLS12}
 	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true,
 		DialContext: (&net.Dialer{Timeout: requestTimeout}).DialContext, TLSHandshakeTimeout: requestTimeout,
 		ResponseHeaderTimeout: requestTimeout}
@@ -45,9 +45,9 @@ func (e Endpoint) transport(own ...tls.Certificate) *http.Transport {
 }
 
 // clientOf returns a client of one node.
-func (e Endpoint) clientOf(host string, own ...tls.Certificate) (*api.Client, error) {
+func (e Endpoint) clientOf(host string) (*api.Client, error) {
 	c, _, err := vaultclient.Connection{
-		Address: url(host, e.Port), Token: e.Token, Transport: e.transport(own...),
+		Address: url(host, e.Port), Token: e.Token, Transport: e.transport(),
 	}.Open()
 	return c, err
 }
