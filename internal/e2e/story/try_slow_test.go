@@ -4,7 +4,6 @@ package story
 
 import (
 	"fmt"
-	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -17,13 +16,6 @@ const (
 	upToDate  = "imagebuild up try --dry-run"
 	getSecret = login + "vault kv get -field=password secret/first"
 )
-
-// newUser installs the programs, and writes the directory try.
-func newUser(t testing.TB, home, flags string) *user {
-	u := install(t, home)
-	u.writeDirectory(flags)
-	return u
-}
 
 func (u *user) writeDirectory(flags string) {
 	u.types("imagebuild init try --server-binary bin/vault --server "+servertest.Product().ID+" "+flags, "imagebuild up try")
@@ -55,11 +47,6 @@ func (u *user) storeFirstSecret() {
 func (u *user) upgrade() {
 	u.types(`sed -i '/parameters = {/a certificate_days = "7"' try/image/image.pkr.hcl; `+up, "in place, and reboot")
 	u.types(getSecret, "example")
-}
-
-func (u *user) backUpAndRemove() {
-	u.types(login + "imagebuild snapshot take --yes; imagebuild snapshot fetch try")
-	u.types("imagebuild lab remove try --yes")
 }
 
 func (u *user) restore() {

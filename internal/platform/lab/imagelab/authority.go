@@ -6,8 +6,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/netip"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,9 +22,6 @@ type Authority struct {
 	ca       pki.CA
 	pem      []byte
 	operator atomic.Pointer[tls.Certificate] // set by NewOperators
-
-	mu         sync.Mutex
-	successors []*Authority
 }
 
 const (
@@ -38,21 +33,8 @@ const (
 func (a *Authority) Key() crypto.Signer { return a.ca.Key }
 
 // NewAuthority generates a key and a self-signed CA certificate.
-func NewAuthority() (*Authority, error) { return newNamedAuthority("Strongroom lab authority") }
-
-// Successor makes another authority, which the clients of this one trust too.
-func (a *Authority) Successor() (*Authority, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	next, err := newNamedAuthority(fmt.Sprint(a.ca.Certificate.Subject.CommonName, " ", len(a.successors)+2))
-	if err == nil {
-		a.successors = append(a.successors, next)
-	}
-	return next, err
-}
-
-func newNamedAuthority(name string) (*Authority, error) {
-	pair, err := pki.New(name, time.Now().Add(validity))
+func NewAuthority() (*Authority, error) {
+	pair, err := pki.New("Strongroom lab authority", time.Now().Add(validity))
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +43,6 @@ func newNamedAuthority(name string) (*Authority, error) {
 		return nil, err
 	}
 	return &Authority{ca: ca, pem: pair.Certificate}, nil
-}
-
-// IssueFor issues a certificate for server and client authentication: the members of a cluster authenticate to one another.
-func (a *Authority) IssueFor(name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
-	return a.IssueUntil(a.ca.Certificate.NotAfter, name, addresses...)
 }
 
 // Material is the TLS material of a node, in PEM.
@@ -77,14 +54,14 @@ func (a *Authority) Issue(name string) (Material, error) {
 	return Material{certificate, key, a.pem}, err
 }
 
-// IssueUntil issues a certificate that expires at a given time, which may have passed.
-func (a *Authority) IssueUntil(end time.Time, name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
+// IssueFor issues a certificate for server and client authentication: the members of a cluster authenticate to one another.
+func (a *Authority) IssueFor(name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
 	names := []string{name, "localhost", "127.0.0.1"} // Forwarded ports are on the host's loopback.
 	for _, address := range addresses {
 		names = append(names, address.String())
 	}
 	root := pki.Root{CA: a.ca}
-	for _, entry := range names { // A lab certifies any name, because drills need wrong ones.
+	for _, entry := range names { // A lab certifies any name.
 		if err := root.Nodes.Add(entry); err != nil {
 			return nil, nil, err
 		}
@@ -93,7 +70,7 @@ func (a *Authority) IssueUntil(end time.Time, name string, addresses ...netip.Ad
 	if err != nil {
 		return nil, nil, err
 	}
-	signed, err := root.SignNode(private.Public(), names, time.Until(end))
+	signed, err := root.SignNode(private.Public(), names, time.Until(a.ca.Certificate.NotAfter))
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue a certificate for %s: %w", name, err)
 	}
@@ -118,20 +95,9 @@ func (a *Authority) Credentials(i Identity) ([]qemu.Credential, error) {
 // CA is the CA certificate, PEM.
 func (a *Authority) CA() []byte { return a.pem }
 
-// Bundle are the certificates of the authority and its successors, in PEM.
-func (a *Authority) Bundle() []byte {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	bundle := slices.Clone(a.pem)
-	for _, next := range a.successors {
-		bundle = append(bundle, next.pem...)
-	}
-	return bundle
-}
-
-// ClientTLS trusts only this authority and its successors.
+// ClientTLS trusts only this authority.
 func (a *Authority) ClientTLS() *tls.Config {
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(a.Bundle())
+	roots.AppendCertsFromPEM(a.pem)
 	return &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 }
