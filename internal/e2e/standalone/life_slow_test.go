@@ -83,8 +83,10 @@ func (s *site) bootstrap() {
 	s.machines[0].Provide(map[string][]byte{node.CredentialConfig: s.read("first.hcl")})
 	s.alice.addContext("admin", 3)
 	sign := s.enrol(0, 1, 2)
-	s.alice.does("node context trust " + host(0) + " " + s.machines[0].AwaitRequest())
-	s.alice.does("node status --node "+host(0), node.SignCommand)
+	for i, m := range s.machines {
+		s.alice.does("node context trust " + host(i) + " " + m.AwaitRequest())
+	}
+	s.shows("node status", node.SignCommand)
 	s.alice.does(sign)
 	eventually.True(s.t, "the bootstrap has finished", world.Patience, func() bool {
 		return strings.Contains(s.machines[0].Journal("--unit=hostcheck-bootstrap"), "the cluster is ready")
