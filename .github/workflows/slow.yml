@@ -96,7 +96,6 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0 # The story builds the last release.
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
@@ -109,10 +108,12 @@ jobs:
         env:
           VARIABLE: ${{ matrix.variable }}
       - run: make test-slow AREA=containers
-      - run: make test-slow AREA=story
+      - run: make test
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: newest-${{ matrix.server }}
-          path: .build/slow
+          path: |
+            .build/slow
+            .build/test.json
           include-hidden-files: true

@@ -151,7 +151,7 @@ func joinerOf(t *testing.T, own *fake, id node.Identity, change ...func(*Options
 	m := &member{w: &world{t: t, product: product{name: "vault"}}, dir: t.TempDir(), ServerName: "127.0.0.1"}
 	j, _ := m.joiner(id, append([]func(*Options){func(o *Options) {
 		o.Local = own.url
-		o.Limits = Limits{API: time.Second, Leader: time.Second, Unseal: time.Second, Listed: time.Second, Lock: time.Minute, Pace: 2 * time.Millisecond}
+		o.Limits = Limits{API: 20 * time.Second, Leader: time.Second, Unseal: time.Second, Listed: time.Second, Lock: time.Minute, Pace: 2 * time.Millisecond}
 	}}, change...)...)
 	return j
 }

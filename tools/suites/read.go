@@ -18,7 +18,7 @@ var (
 	quickTags = []string{"bake", "boot"}
 	slowTags  = []string{"bake", "boot", "slow"}
 
-	heading         = regexp.MustCompile(`^suite (\w+), ([1-9]) at a time(, apart)?$`)
+	heading         = regexp.MustCompile(`^suite (\w+), ([1-9]) at a time$`)
 	testDeclaration = regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
 )
 
@@ -53,7 +53,7 @@ func (all *suites) add(line string) error {
 	}
 	if parts := heading.FindStringSubmatch(line); parts != nil {
 		atOnce, _ := strconv.Atoi(parts[2]) // It is a digit.
-		*all = append(*all, &suite{name: parts[1], atOnce: atOnce, apart: parts[3] != ""})
+		*all = append(*all, &suite{name: parts[1], atOnce: atOnce})
 		return nil
 	}
 	words := strings.Fields(line)

@@ -34,7 +34,6 @@ func TestSecond(t *testing.T) {
 	})
 }
 func TestOther(t *testing.T) {}
-func TestApart(t *testing.T) {}
 `
 
 // enterRepository makes a committed module the working directory.
@@ -47,7 +46,7 @@ func enterRepository(t *testing.T) {
 	write(t, "a/slow_test.go", slowTests)
 	write(t, "a/quick_test.go", "package a\nimport \"testing\"\nfunc TestQuick(t *testing.T) { t.Fatal() }\n")
 	write(t, allowedSkips, "A reason.\n\t: allowed\n")
-	write(t, suitesFile, "suite one, 2 at a time\nx ./a\nsuite two, 1 at a time\ny ./a TestOther\nsuite three, 1 at a time, apart\nz ./a TestApart\n")
+	write(t, suitesFile, "suite one, 2 at a time\nx ./a\nsuite two, 1 at a time\ny ./a TestOther\n")
 	must.Get(git("init"))
 	must.Get(git("add", "."))
 	must.Get(git("-c", "user.name=test", "-c", "user.email=test@example.net", "commit", "--no-gpg-sign", "-m", "test"))
@@ -90,7 +89,7 @@ func TestOnlyWhatHasNotPassedRunsAgain(t *testing.T) {
 	ctx := t.Context()
 	commit := must.Get(git("rev-parse", "HEAD"))[:8]
 	requireText(t, run(t, ctx, "fail", "", "First Second Other"),
-		"| one | "+commit+" | vault |", "| failed | 1 of 2 | 0 | 1 |", "| passed | 1 of 1 |", "| three | | | | not run |")
+		"| one | "+commit+" | vault |", "| failed | 1 of 2 | 0 | 1 |", "| passed | 1 of 1 |")
 	requireText(t, run(t, ctx, "skip", "", "Second"), "NOT ALLOWED", "| failed | 1 of 2 |")
 	requireText(t, run(t, ctx, "exit", "", "Second"), "| failed | 1 of 2 |")
 	requireText(t, run(t, ctx, "allowed", "", "Second"), "| passed | 1 of 2 | 1 | 4 |")
@@ -136,8 +135,8 @@ func TestUnknownNamesAreRefused(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
 	}
-	refuses("run -area w true", "AREA is one of: x y z")
-	refuses("run -suite four true", "SUITE is one of: one two three")
+	refuses("run -area w true", "AREA is one of: x y")
+	refuses("run -suite four true", "SUITE is one of: one two")
 	write(t, suitesFile, "suite one, 1 at a time\nx ./a TestRenamed\n")
 	refuses("tests", ":2: TestRenamed is not a test of ./a")
 }

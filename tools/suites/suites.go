@@ -11,8 +11,7 @@ type suites []*suite
 
 type suite struct {
 	name   string
-	atOnce int  // packages
-	apart  bool // It runs only if it is named.
+	atOnce int // packages
 	rows   []*row
 }
 
@@ -64,7 +63,7 @@ func (all suites) choose(name, area string) (suites, error) {
 		}
 		return suites{{name: "area-" + area, atOnce: 1, rows: rows}}, nil
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(s *suite) bool { return s.apart }), nil
+	return all, nil
 }
 
 func (all suites) names() (names []string) {

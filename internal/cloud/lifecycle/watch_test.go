@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,7 +26,16 @@ type fakeCloud struct {
 	refused   int       // releases before that
 	joined    bool
 	log       strings.Builder
-	events    *[]string
+
+	mu     sync.Mutex
+	events []string
+}
+
+// note is called by the watch and by the retirement, which runs beside it.
+func (p *fakeCloud) note(event string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.events = append(p.events, event)
 }
 
 func (p *fakeCloud) Poll(context.Context) (Notice, error) {
@@ -57,24 +67,22 @@ func (p *fakeCloud) Release(_ context.Context, n Notice) error {
 		return errors.New("throttled")
 	}
 	p.released = append(p.released, n)
-	*p.events = append(*p.events, "released")
+	p.note("released")
 	return nil
 }
 
 // watched runs a watch in a bubble of its own time until it ends or the time is over.
 func watched(t *testing.T, p *fakeCloud, limit time.Duration, retire func(context.Context, func(error)) error, leave func(context.Context) (string, error)) []string {
 	t.Helper()
-	var events []string
-	p.events = &events
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	Watch(ctx, Options{
 		Cloud: p, Leave: leave, Retire: retire, HasJoined: func() bool { return p.joined }, Log: slog.New(hints.NewTextHandler(&p.log, nil)),
 		Report: func(s Status) {
-			events = append(events, strings.TrimSuffix(fmt.Sprintf("%s: %s", s.State, s.Reason), ": "))
+			p.note(strings.TrimSuffix(fmt.Sprintf("%s: %s", s.State, s.Reason), ": "))
 		},
 	})
-	return events
+	return p.events
 }
 
 func never(t *testing.T) func(context.Context, func(error)) error {
@@ -94,7 +102,7 @@ func TestTerminate(t *testing.T) {
 			if tries++; tries == 1 {
 				return errors.New("the local server does not answer")
 			}
-			*p.events = append(*p.events, "removed")
+			p.note("removed")
 			return nil
 		}, nil)
 		want := []string{"watching", "leaving: bye", "leaving: bye; waiting: the cluster can lose no voter now", "leaving: bye; waiting: the local server does not answer",

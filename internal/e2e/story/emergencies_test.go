@@ -36,7 +36,7 @@ func (e *emergency) requireRecovery() {
 	}
 	e.requireHealth()
 	if e.returnsToEarlierData {
-		e.writer.forgetUnsaved(e.t)
+		e.writer.ForgetUnsaved(e.t)
 	}
 	e.requireCurrentMarks()
 	e.awaitService()
@@ -52,7 +52,7 @@ func (e *emergency) cutPower() {
 	e.prometheus.Fired(e.t) // Those are of earlier chapters.
 	logged := e.writer.mark()
 	e.types(loginProd + "vault kv get secret/first; imagebuild snapshot fetch prod")
-	e.writer.requireWrites(e.t)
+	e.writer.RequireWrites(e.t)
 	e.types("imagebuild lab kill prod --yes; imagebuild lab status prod", "The lab is off.")
 	e.types("imagebuild audit prod --path secret/first --operation read 2>&1 || echo exit status $?",
 		"alice", "secret/data/first", "cannot be asked", "exit status 1")

@@ -24,7 +24,7 @@ func (k *task) end() {
 
 	// The application goes on, so that the last answers precede the end of the servers only just.
 	logged := k.writer.mark()
-	k.writer.requireAllKept(k.t)
+	k.writer.RequireAllKept(k.t)
 	k.alice.keys = "prod\n"
 	k.alice.follows("imagebuild destroy prod\n", "The cluster prod is destroyed.")
 	beforeRestore := k.types(backups, places...)
@@ -34,7 +34,7 @@ func (k *task) end() {
 
 	k.asOrdinaryAccount(func() {
 		k.restore("prod/backups")
-		k.writer.forgetUnsaved(k.t)
+		k.writer.ForgetUnsaved(k.t)
 		k.requireKeptData()
 		k.requireAllControls()
 		k.types("imagebuild lab cut prod --yes prod-3; imagebuild lab heal prod --yes; imagebuild lab poweroff prod --yes prod-3")

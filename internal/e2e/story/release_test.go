@@ -20,7 +20,7 @@ func (p *team) startWithLastRelease() {
 	p.types("imagebuild version", commit)
 	p.start()
 	logged := p.writer.mark()
-	p.writer.requireAllKept(p.t)
+	p.writer.RequireAllKept(p.t)
 	p.types("imagebuild snapshot take prod --yes; imagebuild snapshot fetch prod")
 	backup := slices.Max(must.Get(filepath.Glob(filepath.Join(p.sharedFolder(), "*.snap.age"))))
 
@@ -31,7 +31,7 @@ func (p *team) startWithLastRelease() {
 	p.types(disks, before)
 	p.types("imagebuild snapshot fetch prod")
 	p.requireHealth()
-	if lost := p.writer.absent(p.t, p.writer.written()); len(lost) > 0 {
+	if lost := p.writer.Absent(p.t, p.writer.Written()); len(lost) > 0 {
 		p.t.Fatalf("the upgrade has lost these acknowledged writes: %v", lost)
 	}
 	p.writer.requireInLog(p.user, logged)
@@ -39,7 +39,7 @@ func (p *team) startWithLastRelease() {
 	p.types("imagebuild lab remove prod --yes")
 	p.restore("prod/backups/" + filepath.Base(backup))
 	(&task{team: p}).whileBobUnseals(func() { p.types(upProd) })
-	p.writer.forgetUnsaved(p.t)
+	p.writer.ForgetUnsaved(p.t)
 	p.requireHealth()
 	p.requireKeptData()
 }

@@ -18,7 +18,7 @@ func (k *task) keepAuditLog() {
 	k.types("mkdir -p prod/keys/fetchers; ssh-keygen -q -t ed25519 -N '' -f job; cp job.pub prod/keys/fetchers; " + upProd)
 	k.types(`HOME="$PWD/job-home" imagebuild snapshot fetch prod --identity job`)
 	k.types(`! HOME="$PWD/job-home" imagebuild audit prod --identity job`)
-	k.writer.requireWrites(k.t)
+	k.writer.RequireWrites(k.t)
 	k.types(upProd + " --replace-machine " + k.activeNode() + " || test $? = 3")
 	k.complete()
 }
@@ -38,7 +38,7 @@ func (u *user) rotateAuditLog(w *writer, active string) {
 		w.sendLongRequest(u.t, client)
 	}
 	eventually.True(u.t, "the audit log is rotated", lookingTime, isRotated)
-	w.requireWrites(u.t)
+	w.RequireWrites(u.t)
 }
 
 // searchDamagedLog cuts a piece short in a copy of the shared folder.

@@ -105,7 +105,7 @@ func (p *team) requireHealth() { p.types("imagebuild up prod --dry-run; imagebui
 
 // requireKeptData requires that the cluster has all its secrets, and that another user id can use the shared folder.
 func (p *team) requireKeptData() {
-	p.writer.requireAllKept(p.t)
+	p.writer.RequireAllKept(p.t)
 	p.types(loginProd+"vault kv get -field=password secret/first", "example")
 	must.NoError(p.t, accounttest.Colleague.Use(p.sharedFolder()))
 }

@@ -58,12 +58,6 @@ func (w *writer) sendLongRequest(t testing.TB, client *api.Client) {
 	must.NoError(t, err)
 }
 
-func (w *writer) written() []string                            { return w.Written() }
-func (w *writer) requireWrites(t testing.TB)                   { w.RequireWrites(t) }
-func (w *writer) requireAllKept(t testing.TB)                  { w.RequireAllKept(t) }
-func (w *writer) forgetUnsaved(t testing.TB)                   { w.ForgetUnsaved(t) }
-func (w *writer) absent(t testing.TB, names []string) []string { return w.Absent(t, names) }
-
 // mark is a moment, and the number of writes that were acknowledged before it. The zero value is the beginning.
 type mark struct {
 	time   time.Time
@@ -71,12 +65,12 @@ type mark struct {
 }
 
 // mark leaves out the next write too, which may have been answered already.
-func (w *writer) mark() mark { return mark{time.Now(), len(w.written()) + 1} }
+func (w *writer) mark() mark { return mark{time.Now(), len(w.Written()) + 1} }
 
 // requireInLog requires that the audit search is complete since a mark, and finds the answer to each write exactly once.
 func (w *writer) requireInLog(u *user, since mark) {
 	u.t.Helper()
-	all := w.written()
+	all := w.Written()
 	search := "imagebuild audit " + w.cluster + " --path " + numberedFolder + " --operation write --format json"
 	if !since.time.IsZero() {
 		search += " --since " + since.time.UTC().Format(time.RFC3339)
