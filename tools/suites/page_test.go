@@ -24,8 +24,7 @@ func TestPageGetsTheRecordsAndKeepsOtherResults(t *testing.T) {
 		Tests: map[string]testrun.Outcome{"first": {Verdict: testrun.Passed}, "second": {Verdict: testrun.Failed}},
 	}.write("one"))
 
-	want := page(tableHeader + "| one | 11111111 | vault | 2026-02-03 | failed | 1 of 2 | 0 | 2 | 1.5 |\n" +
-		elsewhere + "| three | | | | not run | | | | |\n")
+	want := page(tableHeader + "| one | 11111111 | vault | 2026-02-03 | failed | 1 of 2 | 0 | 2 | 1.5 |\n" + elsewhere)
 	for range 2 {
 		must.NoError(t, execute(t.Context(), t.Output(), []string{"page"}))
 		if got := string(must.Get(os.ReadFile(testedPage))); got != want {
