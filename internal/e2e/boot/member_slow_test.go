@@ -41,7 +41,7 @@ func (s site) setUpCluster(t *testing.T, server *vault.Client) string {
 		"last_contact_threshold": "10s", "max_trailing_logs": 1000, "server_stabilization_time": "10s",
 	})
 	write("sys/policies/acl/admin", map[string]any{"policy": `path "*" { capabilities = ["create", "read", "update", "sudo"] }`})
-	created := write("auth/token/create-orphan", map[string]any{"policies": []string{"admin"}})
+	created := write("auth/token/create-orphan", map[string]any{"policies": []string{"admin"}, "ttl": "24h"})
 	write("auth/token/revoke-self", nil)
 	return created.Auth.ClientToken
 }

@@ -27,7 +27,7 @@ type script struct{ name, commands string }
 // scriptRunner runs each script once in the life of a node, in their order, when the audit log contains its name.
 const scriptRunner = `for name; do
   test -e ` + scriptResults + `/$name && continue
-  until grep -qs "script/$name" /var/log/vault/audit.log; do sleep 3; done
+  until grep -qs "script/$name" /var/log/vault/audit.log; do sleep 10; done
   mkdir -p ` + scriptResults + `/$name
   (cd ` + scriptResults + `/$name && sh -eu /usr/lib/scripts/$name)
   echo "script $name has ended with $?" >/dev/console
