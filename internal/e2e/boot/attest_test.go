@@ -6,12 +6,10 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -23,14 +21,16 @@ import (
 // requireAttested verifies the attestation of a running node against the measurements of its bake, and that manipulated ones fail.
 func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
-	status, body, err := node.Get(ctx, imagelab.PortTelemetry, "/attest?nonce="+nonce.String())
-	if err != nil || status != http.StatusOK {
-		t.Fatalf("/attest: status %d, error %v: %s", status, err, body)
+	ask := func() (body []byte) {
+		await(t, node, "an attestation", answerTimeout, func(ctx context.Context) (err error) { // A slow node answers 503 at first.
+			body, err = node.Page(ctx, "/attest?nonce="+nonce.String())
+			return err
+		})
+		return body
 	}
+	body := ask()
 	parse := func() *attest.Document {
 		d, err := attest.Parse(body)
 		if err != nil {
@@ -38,15 +38,10 @@ func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 		}
 		return d
 	}
-	text, err := os.ReadFile(filepath.Join(imageDir, measure.FileName))
-	if err != nil {
-		t.Fatal(err)
-	}
-	statement, err := measure.Parse(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if node.Config().SecureBoot == nil {
+	statement := measurementsOf(imageDir)
+	trusted := node.Config().SecureBoot
+	hasOnlyTheBundle := trusted != nil && bytes.Equal(trusted.DB, enrolled(t, imageDir).DB)
+	if !hasOnlyTheBundle {
 		for i := range statement.Kernels {
 			statement.Kernels[i].Firmware = nil // PCR 7 is expected of a firmware that has enrolled the bundle
 		}
@@ -97,9 +92,7 @@ func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 		t.Error("the firmware's event log is missing")
 	}
 	// A second request gets a response too, with the same key.
-	if status, body, err := node.Get(ctx, imagelab.PortTelemetry, "/attest?nonce="+nonce.String()); err != nil || status != http.StatusOK {
-		t.Errorf("/attest again: status %d, error %v: %s", status, err, body)
-	} else if again, err := attest.Parse(body); err != nil || again.Key.PEM != parse().Key.PEM {
+	if again, err := attest.Parse(ask()); err != nil || again.Key.PEM != parse().Key.PEM {
 		t.Errorf("the second response has another key; error %v", err)
 	}
 }
