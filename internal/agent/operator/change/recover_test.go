@@ -28,6 +28,7 @@ type survivor struct {
 	client  *nodeclient.Node
 	data    raftdata.State
 	damaged error
+	server  *http.ServeMux // of both survivors
 }
 
 func (*survivor) Run(context.Context, string) error  { return nil }
@@ -38,7 +39,8 @@ func (s *survivor) recovered() bool { return s.data.Pending && !s.node.has(node.
 
 // twoOfFive returns the survivors of a cluster of five, whose logs end at the same entry.
 func twoOfFive(t *testing.T) (a, b *survivor) {
-	api := httptest.NewServer(http.NotFoundHandler())
+	responses := http.NewServeMux()
+	api := httptest.NewServer(responses)
 	t.Cleanup(api.Close)
 	site := operatortest.NewSite(t)
 	var peers []raftdata.Peer
@@ -46,7 +48,7 @@ func twoOfFive(t *testing.T) (a, b *survivor) {
 		peers = append(peers, raftdata.Peer{ID: string(id), Address: fmt.Sprintf("127.0.0.1:%d", 8201+i)})
 	}
 	start := func(own raftdata.Peer) *survivor {
-		s := &survivor{data: raftdata.State{Last: raftdata.Position{Term: 5, Index: 9}, Members: peers}}
+		s := &survivor{server: responses, data: raftdata.State{Last: raftdata.Position{Term: 5, Index: 9}, Members: peers}}
 		s.node = &Node{Root: t.TempDir(), Server: server.Products[0], Units: s, Limits: DefaultLimits}
 		s.node.Data = func(_ context.Context, q raftdata.Request) (raftdata.State, error) {
 			if q.Step == raftdata.Recover {
@@ -102,6 +104,17 @@ func TestRecoveryStopsIfANodeToBeResetHasStoredWritesSinceThePlan(t *testing.T) 
 	b.data.Last.Index++
 	if changes := confirm(); a.data.Pending || b.node.has(node.HeldPath) {
 		t.Errorf("the outdated plan was executed: %+v", changes)
+	}
+}
+
+func TestRecoveryStopsIfTheClusterHasGotAnActiveNodeSinceThePlan(t *testing.T) {
+	a, b := twoOfFive(t)
+	confirm := planned(t, messages.SetPeers, a, b)
+	a.server.HandleFunc("/v1/sys/", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"initialized": true, "sealed": false, "standby": false, "is_self": true, "leader_cluster_address": "https://127.0.0.1:8203"}`)
+	})
+	if changes := confirm(); a.data.Pending || b.node.has(node.HeldPath) {
+		t.Errorf("a cluster that serves was recovered: %+v", changes)
 	}
 }
 
