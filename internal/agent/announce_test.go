@@ -27,9 +27,18 @@ func TestAnnouncements(t *testing.T) {
 		a := m.agent
 		a.material = newRenewable("", "", a.Log, a.Exporter.SetTLSExpiry)
 		a.announcements = newAnnouncements()
+		// The test and the verifications share variables, so they take turns. A mutex would stop the bubble's clock.
+		turn := make(chan struct{}, 1)
+		sleep := func(d time.Duration) {
+			turn <- struct{}{}
+			synctest.Sleep(d)
+			<-turn
+		}
 		var looks []time.Time
 		during := func() {}
 		a.Verify = func(_ context.Context, stage control.Stage) (*report.Document, error) {
+			<-turn
+			defer func() { turn <- struct{}{} }()
 			looks = append(looks, time.Now())
 			during()
 			return verdict(stage, m.host), nil
@@ -50,14 +59,14 @@ func TestAnnouncements(t *testing.T) {
 		a.listen(ctx)
 		done := make(chan error, 1)
 		go func() { done <- a.loop(ctx, nil) }()
-		synctest.Sleep(settleTime + time.Minute + time.Second)
+		sleep(settleTime + time.Minute + time.Second)
 
 		m.host = check.Fail
 		before, began := len(looks), time.Now()
 		changed(watch.Systemd)
 		changed(watch.Mounts)
 		changed(watch.Mounts)
-		synctest.Sleep(time.Second)
+		sleep(time.Second)
 		switch {
 		case len(looks) != before+1:
 			t.Errorf("%d looks for what belongs together", len(looks)-before)
@@ -68,13 +77,13 @@ func TestAnnouncements(t *testing.T) {
 			t.Errorf("the journal says that %q has announced it", announced)
 		}
 		m.host = check.Pass
-		synctest.Sleep(2 * a.Interval)
+		sleep(2 * a.Interval)
 		if announced != "reading" {
 			t.Errorf("the journal says that %q has announced what nobody has", announced)
 		}
 
 		// What changes while the agent looks may have been read before: it looks again.
-		synctest.Sleep(time.Minute)
+		sleep(time.Minute)
 		before = len(looks)
 		during = func() {
 			during = func() {}
@@ -82,17 +91,17 @@ func TestAnnouncements(t *testing.T) {
 			changed(watch.Nftables)
 		}
 		changed(watch.Routes)
-		synctest.Sleep(time.Second)
+		sleep(time.Second)
 		if len(looks) != before+2 || announced != "nftables routes" {
 			t.Errorf("%d looks, announced by %q", len(looks)-before, announced)
 		}
 		m.host = check.Pass
 
-		synctest.Sleep(time.Minute)
+		sleep(time.Minute)
 		before = len(looks)
 		for range 6000 {
 			changed(watch.Routes)
-			synctest.Sleep(10 * time.Millisecond)
+			sleep(10 * time.Millisecond)
 		}
 		if n := len(looks) - before; n < 12 || n > 24 {
 			t.Errorf("%d looks in a minute of announcements", n)
@@ -105,10 +114,11 @@ func TestAnnouncements(t *testing.T) {
 			time.Sleep(slow)
 		}
 		before = len(looks)
-		synctest.Sleep(10 * (slow + a.Interval))
+		sleep(10 * (slow + a.Interval))
 		if n := len(looks) - before; n < 9 || n > 11 {
 			t.Errorf("%d slow looks in the time of ten", n)
 		}
+		turn <- struct{}{}
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
