@@ -164,7 +164,7 @@ RESULTS  := .build/test.json
 SKIPS    ?= tools/allowed-skips
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
 REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport '$(SKIPS)'
-# lint has run go vet already. A package that hangs prints its stacks well before CI is stopped, at 90 minutes.
+# lint has run go vet already. A package that hangs prints its stacks before CI is stopped, at 90 minutes.
 QUICK     = $(TREE) $(PROOF) $(INPUTS) -json -vet=off -tags bake,boot -timeout 60m
 STORY    := internal/e2e/story
 MACHINES := internal/e2e/boot
@@ -173,11 +173,11 @@ LONGEST  := ./internal/image ./internal/cluster ./internal/plugin/builder ./inte
 
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, the life of a cluster in containers, and boots of a node in QEMU
-	@# The story takes longest, so all else runs beside it. Machines come last, because their boots have deadlines.
+	@# The story takes longest, so all else runs beside it. Machines wait for the other packages, because their boots have deadlines.
 	@mkdir -p .build; { status=0; \
 		$(QUICK) ./$(STORY) >.build/story.json & \
 		nice -n 5 env $(QUICK) -p 3 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -vE '/($(STORY)|$(MACHINES))$$') || status=1; \
-		$(QUICK) ./$(MACHINES) || status=1; \
+		$(QUICK) -timeout 25m ./$(MACHINES) || status=1; \
 		wait $$! || status=1; \
 		cat .build/story.json; \
 		exit $$status; } | $(REPORT)

@@ -41,8 +41,8 @@ jobs:
           echo "OPENBAO_BINARY=$(tools/build --path openbao)" >>"$GITHUB_ENV"
       - run: make test SKIPS="$RUNNER_TEMP/skips"
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: failure() || cancelled()
         with:
           name: test
-          path: .build/test.json
+          path: .build/*.json
           include-hidden-files: true

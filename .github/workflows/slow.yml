@@ -72,7 +72,7 @@ jobs:
           name: ${{ matrix.suite }}
           path: |
             .build/slow
-            .build/test.json
+            .build/*.json
           include-hidden-files: true
 
   # init selects the newest release of the server, while the other jobs test pinned ones.
@@ -115,5 +115,5 @@ jobs:
           name: newest-${{ matrix.server }}
           path: |
             .build/slow
-            .build/test.json
+            .build/*.json
           include-hidden-files: true

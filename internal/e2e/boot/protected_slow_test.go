@@ -5,6 +5,7 @@ package boot
 import (
 	"fmt"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
@@ -83,6 +85,8 @@ func (m *protectedMachine) bootWithAnnouncedChange(t *testing.T) {
 	m.activate(t, node, m.hanging)
 }
 
+var fellBackSeries = regexp.MustCompile(`hostcheck_check_status\{.*check="upgrade-not-fallen-back".*status="fail".*\} 1`)
+
 // fallBack ends with the reboot for the next trial.
 func (m *protectedMachine) fallBack(t *testing.T) {
 	const reason = "the gate did not run before the deadline"
@@ -92,6 +96,9 @@ func (m *protectedMachine) fallBack(t *testing.T) {
 	document := awaitOpenData(t, node)
 	requireOutcome(t, document, control.Fail, "upgrade-not-fallen-back")
 	requireConsole(t, node, "the upgrade to strongroom 1.1.0", reason)
+	if !fellBackSeries.Match(must.Get(node.Metrics(t.Context()))) {
+		t.Error("the metrics do not show the fallback")
+	}
 	m.awaitUnsealed(t, node)
 	if err := <-m.activation; !strings.Contains(fmt.Sprint(err), reason) {
 		t.Errorf("the operator sees %v, want %q", err, reason)
@@ -118,6 +125,9 @@ func (m *protectedMachine) upgrade(t *testing.T) {
 	}
 	m.giveShares(t, node, nil)
 	must.NoError(t, <-m.activation)
+	awaitReport(t, node, "the fallback is over", func(d *report.Document) bool {
+		return controlOf(t, d, "upgrade-not-fallen-back").Outcome == control.Pass
+	})
 	m.awaitBoundAnew(t, node)
 	requireAttested(t, node, m.next)
 

@@ -101,7 +101,7 @@ func (m *protectedMachine) bakeImages(t *testing.T) {
 	// The deadline of the first image passes during each of its boots, and must have no effect.
 	m.first = bakeProtected(t, "1.0.0", "20s", signer)
 	requireInspected(t, m.first, slotChecks...)
-	m.hanging = bakeProtected(t, "1.1.0", "90s", signer,
+	m.hanging = bakeProtected(t, "1.1.0", "150s", signer,
 		overlay.File(unitDir+"hang.service", "[Unit]\nDefaultDependencies=no\nBefore=sysinit.target\n[Service]\nType=oneshot\nExecStart=/usr/bin/sleep infinity\n"),
 		overlay.Symlink(unitDir+"sysinit.target.wants/hang.service", "../hang.service"))
 	m.next = bakeProtected(t, "1.2.0", "20m", m.nextSigner)
@@ -184,8 +184,8 @@ func (m *protectedMachine) requireReadyToUnseal(t *testing.T) {
 	}
 }
 
-// sentNames has one credential for each group of units that reads some.
-var sentNames = []string{"strongroom.seal2.token", node.CredentialSnapshotToken, "strongroom.bootstrap.sink-1", node.CredentialToken}
+// sentNames has one credential for each group of units that reads some. A serving node would try the agent's token, and refuse it.
+var sentNames = []string{"strongroom.seal2.token", node.CredentialSnapshotToken, "strongroom.bootstrap.sink-1"}
 
 func (m *protectedMachine) changeCredentials(t *testing.T) {
 	t.Helper()

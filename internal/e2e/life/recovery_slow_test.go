@@ -38,6 +38,7 @@ func (s *story) losePowerUnaware() {
 	s.carol.gets(waitsForPeople, up, "Switch prod-1, prod-2, prod-3 on.", "left prod-2 out", "must unseal prod-1.")
 	s.bob.gets(refused, unseal+" --node "+s.address(1), "a recovery has left this node out")
 	s.bob.does(unseal, "needs no share")
+	s.carol.git("reset", "--hard") // alice's copy records the recovery too.
 }
 
 // bringBackLeftOut also shows that the Raft port opens for the successors.

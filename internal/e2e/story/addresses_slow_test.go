@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // staticNetwork makes node.hcl set the addresses, as in a rack.
-const staticNetwork = `network {
+var staticNetwork = `network {
+nameservers { addresses = ["` + network.Gateway.String() + `"] }
 ethernet "main" {
 match { name = "eth0" }
 }

@@ -16,11 +16,14 @@ import (
 // TestLabOfTheReadme keeps the lab of one person, which differs from the story's in three ways: it begins with the previous
 // release of the server, its only store is a bucket, and its node.hcl sets the addresses in the end.
 func TestLabOfTheReadme(t *testing.T) {
-	previous := servertest.Previous(t, servertest.Product().ID)
 	c := newCompanyWithStore(t)
 	u := install(t, emptyDisk(t))
-	u.environment = append(u.environment, "PREVIOUS="+previous)
-	u.types(`mv bin/vault next; cp "$PREVIOUS" bin/vault`)
+	isOutdated := false
+	t.Run("the previous server", func(t *testing.T) { // Without one, only the upgrade is skipped.
+		u.environment = append(u.environment, "PREVIOUS="+servertest.Previous(t, servertest.Product().ID))
+		u.types(`mv bin/vault next; cp "$PREVIOUS" bin/vault`)
+		isOutdated = true
+	})
 	u.followReadme(offerBucket(u, c))
 	u.storeFirstSecret()
 
@@ -28,8 +31,10 @@ func TestLabOfTheReadme(t *testing.T) {
 	l.requireCalm()
 	l.awaitUpload(c)
 	l.rotateAuditLog(l.writer, l.activeNode())
-	l.upgradeServer("next")
-	l.requireCalm()
+	if isOutdated {
+		l.upgradeServer("next")
+		l.requireCalm()
+	}
 	l.loseBucketAndPower(c)
 	l.replaceActiveNode()
 	l.changeStaticAddresses()

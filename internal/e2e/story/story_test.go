@@ -23,7 +23,7 @@ type chapter struct {
 	isSlow bool
 }
 
-// `make test` has every emergency, and every operation in its usual form. The rekeys come after the new machines, because a
+// `make test` has every emergency, and every operation of figures.md. The rekeys come after the new machines, because a
 // server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, the first root CA,
 // and no further tasks.
 var chapters = []chapter{
