@@ -220,7 +220,7 @@ func hangs(header bool) http.HandlerFunc {
 }
 
 func TestTimeout(t *testing.T) {
-	soon := func(o *Options) { o.Timeout = 50 * time.Millisecond }
+	soon := func(o *Options) { o.Timeout = time.Second } // It includes the handshake.
 	for _, header := range []bool{false, true} {
 		client := serve(t, hangs(header), soon)
 		if err := client.Read(t.Context(), "a", nil, nil); !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "a: ") {
@@ -231,7 +231,7 @@ func TestTimeout(t *testing.T) {
 		t.Errorf("a stream without a header: %v", err)
 	}
 	// A stream outlives the timeout, and ends with its context.
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 	defer cancel()
 	body, err := serve(t, hangs(true), soon).Open(ctx, Request{Path: "a"}, 0)
 	if err != nil {
@@ -239,7 +239,7 @@ func TestTimeout(t *testing.T) {
 	}
 	defer body.Close()
 	began := time.Now()
-	if _, err := io.ReadAll(body); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) < 100*time.Millisecond {
+	if _, err := io.ReadAll(body); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) < 2*time.Second {
 		t.Errorf("after %s: %v", time.Since(began), err)
 	}
 }
