@@ -22,6 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // workDir holds what the tests of this package bake; the images go with it.
@@ -39,21 +41,9 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// plain bakes the image with the default parameters and the example plugin, once for all tests, and returns its directory.
-var plain = sync.OnceValues(func() (string, error) {
-	plugin, err := tool(os.Environ(), "vault-plugin-example")
-	if err != nil {
-		return "", err
-	}
-	r := recipe{name: "plain", plugin: plugin}
-	return r.dir(), bake(context.Background(), r)
-})
-
-// baked bakes an image, and returns its directory.
-func baked(t *testing.T, r recipe) string {
-	t.Helper()
-	must.NoError(t, bake(t.Context(), r))
-	return r.dir()
+// plain bakes the image with the default parameters and the example plugin, and returns its directory.
+func plain(t *testing.T) string {
+	return baked(t, recipe{name: "plain", plugin: tooltest.Build(t, "vault-plugin-example")})
 }
 
 func manifestOf(t *testing.T, dir string) *image.Result {
@@ -75,6 +65,7 @@ type recipe struct {
 	platform      string            // default vm
 	distribution  string            // default debian/trixie
 	architecture  string            // default amd64
+	agentProgram  string            // default hostcheck of the working tree, for this host
 	parameters    map[string]string // of the profile
 	drift         []overlay.Fragment
 	unsigned      bool          // the baseline has no signature
@@ -92,121 +83,85 @@ type recipe struct {
 // dir is where the bake puts the image.
 func (r recipe) dir() string { return filepath.Join(workDir, r.name) }
 
-func bake(ctx context.Context, r recipe) error {
+// baked bakes an image, unless another test has baked one of that name, and returns its directory.
+func baked(t *testing.T, r recipe) string {
+	t.Helper()
 	baking.Lock()
 	defer baking.Unlock()
-	assembly, err := assemble(r)
-	if err != nil {
-		return err
+	if _, err := os.Stat(r.dir()); err == nil {
+		return r.dir()
 	}
+	assembly := assemble(t, r)
 	defer assembly.Close()
 	for _, step := range []func(context.Context) error{
 		assembly.BaseTree, assembly.ApplyOverlay, assembly.Finalize, assembly.LeakGate, assembly.RootFilesystem, assembly.Verity, assembly.Initrd,
 		assembly.UnifiedKernel, assembly.Disk, assembly.Convert, assembly.Manifest, assembly.Publish,
 	} {
-		if err := step(ctx); err != nil {
-			return fmt.Errorf("cannot bake image %s: %w", r.name, err)
+		if err := step(t.Context()); err != nil {
+			t.Fatalf("bake the image %s: %v", r.name, err)
 		}
 	}
-	return nil
+	return r.dir()
 }
 
 // assemble begins a bake.
-func assemble(r recipe) (*image.Assembly, error) {
+func assemble(t *testing.T, r recipe) *image.Assembly {
+	t.Helper()
 	distribution := cmp.Or(r.distribution, "debian/trixie")
-	product, err := server.Find(cmp.Or(r.server, "vault"))
-	if err != nil {
-		return nil, err
-	}
+	product := must.Get(server.Find(cmp.Or(r.server, "vault")))
 	architecture := cmp.Or(r.architecture, image.AMD64)
 	serverProgram := r.serverProgram
 	if serverProgram == "" {
-		if serverProgram, err = serverBinary(product, architecture); err != nil {
-			return nil, err
-		}
+		serverProgram = servertest.Binary(t, servertest.Products[product.ID])
 	}
-	agent, err := hostcheck(architecture)
-	if err != nil {
-		return nil, err
-	}
+	agent := cmp.Or(r.agentProgram, tooltest.Program(t, "hostcheck"))
 	programs := []image.Binary{{Source: serverProgram, Path: product.Binary}, {Source: agent, Path: "/usr/bin/hostcheck"}}
-	catalogue, err := hardening.Load()
-	if err != nil {
-		return nil, err
-	}
+	catalogue := must.Get(hardening.Load())
 	if r.controls != "" {
-		if catalogue, err = catalogue.With(baseline.File{Name: "site.yaml", Content: []byte(r.controls)}); err != nil {
-			return nil, err
-		}
+		catalogue = must.Get(catalogue.With(baseline.File{Name: "site.yaml", Content: []byte(r.controls)}))
 	}
-	parameters := maps.Clone(r.parameters)
-	if parameters == nil {
-		parameters = map[string]string{}
-	}
+	parameters := map[string]string{}
+	maps.Copy(parameters, r.parameters)
 	if r.slotSize != 0 {
 		parameters[baseline.Slots] = baseline.TwoSlots
 	}
-	measured, err := image.InspectBinariesFor(architecture, programs[1:])
-	if err != nil {
-		return nil, err
-	}
 	// Not the server's: an emulated node takes half a minute for its digest.
-	parameters["hostcheck_sha256"] = measured[0].SHA256
+	parameters["hostcheck_sha256"] = must.Get(image.InspectBinariesFor(architecture, programs[1:]))[0].SHA256
 	parameters[image.LinkingParameter] = image.Linking(serverProgram)
 	if r.plugin != "" {
-		plugin, err := bakeExample(r.plugin, product, parameters)
-		if err != nil {
-			return nil, err
-		}
-		programs = append(programs, plugin)
+		programs = append(programs, must.Get(bakeExample(r.plugin, product, parameters)))
 	}
-	compiled, err := catalogue.Compile(control.Profile{
+	compiled := must.Get(catalogue.Compile(control.Profile{
 		Server: product.ID, Platform: cmp.Or(r.platform, "vm"), Layout: "sealed", Distribution: distribution, Parameters: parameters,
-	})
-	if err != nil {
-		return nil, err
-	}
+	}))
 	if r.waivers != "" {
-		waivers, err := baseline.ParseWaivers("waivers.yaml", []byte(r.waivers))
-		if err != nil {
-			return nil, err
-		}
-		if err := compiled.Waive(waivers, control.Lapsed(time.Now())); err != nil {
-			return nil, err
-		}
+		waivers := must.Get(baseline.ParseWaivers("waivers.yaml", []byte(r.waivers)))
+		must.NoError(t, compiled.Waive(waivers, control.Lapsed(time.Now())))
 	}
 	formats := r.formats
 	if formats == nil {
 		formats = []string{image.FormatRaw}
 	}
-	sign, err := bakery()
-	if err != nil {
-		return nil, err
-	}
-	tree, err := compiled.Overlay()
-	if err == nil && !r.unsigned {
-		err = baseline.Sign(tree, sign.baseline)
-	}
-	if err != nil {
-		return nil, err
+	sign := must.Get(bakery())
+	tree := must.Get(compiled.Overlay())
+	if !r.unsigned {
+		must.NoError(t, baseline.Sign(tree, sign.baseline))
 	}
 	for _, f := range r.drift {
-		if err := tree.Add("the test", f); err != nil {
-			return nil, err
-		}
+		must.NoError(t, tree.Add("the test", f))
 	}
 	if r.netboot == (image.Netboot{}) {
 		r.netboot.DataDisk = "id:virtio-data"
 	}
-	cache, err := image.UserCache()
-	if err != nil {
-		return nil, err
-	}
-	return image.New(image.Spec{
+	assembly, err := image.New(image.Spec{
 		ShipsLogs: parameters[baseline.LogShipping] == baseline.JournalUpload, Name: "strongroom", Version: cmp.Or(r.version, "0.0.0-"+r.name), Distribution: distribution, Architecture: architecture, Hardware: r.platform == "metal",
 		Overlay: tree, Packages: r.packages, Binaries: programs, Formats: formats, Netboot: r.netboot, DataSize: 2 << 30, BlockSize: r.blockSize,
 		SlotSize: r.slotSize, Profile: product.ID + "/" + compiled.Profile.Platform, Parameters: compiled.Profile.Parameters,
 		SecureBoot: cmp.Or(r.secureBoot, &sign.image), PolicyKey: &sign.policy,
-		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: r.dir(), CacheDir: filepath.Join(cache, "image"),
+		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: r.dir(), CacheDir: filepath.Join(must.Get(image.UserCache()), "image"),
 	}, testLog())
+	must.NoError(t, err)
+	return assembly
 }
+
+func vaultProduct() server.Product { return must.Get(server.Find("vault")) }

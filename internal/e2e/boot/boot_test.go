@@ -27,8 +27,7 @@ import (
 // TestBoot boots the plain image with Secure Boot and a TPM, and lets its server work.
 func TestBoot(t *testing.T) {
 	t.Parallel()
-	dir, err := plain()
-	must.NoError(t, err)
+	dir := plain(t)
 	measurements := must.Get(os.ReadFile(filepath.Join(dir, measure.FileName)))
 	config := qemu.Config{
 		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: qemu.NewUUID(),

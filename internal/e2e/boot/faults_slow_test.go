@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
@@ -104,6 +105,7 @@ func argumentFault(word string) overlay.Fragment {
 
 // TestBootWithManyFaults boots one image with all faults at once. The report names each of them and no other
 // control, Vault stays down, and the metrics and the operator's API tell why. All that the node gets is a signed seed on a CD.
+// Its disk is a VHD.
 func TestBootWithManyFaults(t *testing.T) {
 	t.Parallel()
 	// The node has no verdict at all unless it tries these two again.
@@ -111,10 +113,10 @@ func TestBootWithManyFaults(t *testing.T) {
 	for _, id := range slices.Sorted(maps.Keys(faults)) {
 		drift = append(drift, faults[id]...)
 	}
-	dir := baked(t, recipe{name: "faults", drift: drift, parameters: map[string]string{"seed_keys": seedKeys}})
+	dir := baked(t, recipe{name: "faults", drift: drift, formats: []string{image.FormatVHD}, parameters: map[string]string{"seed_keys": seedKeys}})
 	s := newSite(t)
 	node := s.start(t, qemu.Config{
-		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Extra: []*qemu.Disk{swapDisk(t)},
+		Disk: newDisk(t, filepath.Join(dir, "disk.vhd")), Extra: []*qemu.Disk{swapDisk(t)},
 		SeedCD: writeSeed(t, s.files(operatorBlock), seedKey),
 	})
 

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // TestBootOpenBao boots an image of OpenBao with other ports than the default, and with the plugin of a seal. The server
@@ -26,7 +27,7 @@ import (
 func TestBootOpenBao(t *testing.T) {
 	program := servertest.Binary(t, servertest.OpenBao)
 	t.Parallel()
-	plugin := must.Get(os.ReadFile(must.Get(tool(os.Environ(), "openbao-awskms"))))
+	plugin := must.Get(os.ReadFile(tooltest.Build(t, "openbao-awskms")))
 	ca := certtest.NewCA(t, certtest.Today())
 	ports := map[string]string{"api_port": "18200", "cluster_port": "18201", "agent_port": "19810"}
 	dir := baked(t, recipe{

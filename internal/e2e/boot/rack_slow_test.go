@@ -3,7 +3,6 @@
 package boot
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // rackImageVariable passes the baked image to the test's run in its network namespace.
@@ -40,13 +40,13 @@ func rackParameters(keyFile string) map[string]string {
 	return map[string]string{"seed_keys": string(public), "secure_boot": "on", "data_encryption": "tpm"}
 }
 
-// bakeRackImage bakes a signed image for the lab's rack, once for both tests. Its seed key lies beside its directory.
-var bakeRackImage = sync.OnceValues(func() (string, error) {
+// rackRecipe describes a signed image for the lab's rack. Its seed key lies beside its directory.
+var rackRecipe = sync.OnceValue(func() recipe {
 	r := recipe{name: "rack", formats: []string{image.FormatRaw, image.FormatNetboot},
 		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: imagelab.RackInstallURL}}
 	must.Do(os.WriteFile(r.dir()+".key", must.Get(nodekey.Encode(must.Get(nodekey.New()))), 0o600))
 	r.parameters = rackParameters(r.dir() + ".key")
-	return r.dir(), bake(context.Background(), r)
+	return r
 })
 
 // enterRack runs the test once more in namespaces of its own. It returns the directory of the image in that run, and
@@ -55,8 +55,7 @@ func enterRack(t *testing.T) string {
 	if nstest.IsInside() {
 		return os.Getenv(rackImageVariable)
 	}
-	dir, err := bakeRackImage()
-	must.NoError(t, err)
+	dir := baked(t, rackRecipe())
 	slot(t, 1)
 	nstest.Rerun(t, t.Output(), rackImageVariable+"="+dir)
 	return ""
@@ -72,7 +71,7 @@ func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	must.NoError(t, err)
 	start := time.Now()
 	r := &rack.Rack{Inventory: inv, RootHash: manifestOf(t, imageDir).RootHash, Limits: rack.DefaultLimits(),
-		Image: validate.Image{Server: vaultProduct(t), Parameters: profile.Parameters, Level: feature.Current},
+		Image: validate.Image{Server: vaultProduct(), Parameters: profile.Parameters, Level: feature.Current},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
 	r.Use(session)
 	r.Limits.Pace = 15 * time.Second // Each request starts a process, which takes an emulated node seconds.
@@ -104,7 +103,7 @@ func TestRackInstallsAndErasesAMachine(t *testing.T) {
 	m.NetworkFirst = true
 	seal, err := imagelab.NewRackSite(ctx, hardware, imagelab.RackSiteOptions{
 		Dir: site, Image: dir, SeedKey: dir + ".key", OperatorPort: operator.DefaultPort, OwnIssuer: true,
-		VaultBinary: must.Get(serverBinary(vaultProduct(t), image.AMD64)),
+		VaultBinary: servertest.Binary(t, servertest.Vault),
 		Boot:        []string{"medium"}, Networks: map[string]string{m.Name: m.PlugIntoTrunk(trunkVLAN)},
 	})
 	must.NoError(t, err)
@@ -162,7 +161,7 @@ func TestRackShellReachesTheBMCsAndLeavesNothing(t *testing.T) {
 	must.NoError(t, os.Setenv("VAULT_TOKEN", "for a real cluster"))
 	var out strings.Builder
 	shell := imagelab.RackShell{Hardware: emptyrack.Options{Machines: 2}, Stdout: &out, Stderr: t.Output(),
-		Site: imagelab.RackSiteOptions{Image: dir, SeedKey: dir + ".key", VaultBinary: must.Get(serverBinary(vaultProduct(t), image.AMD64))},
+		Site: imagelab.RackSiteOptions{Image: dir, SeedKey: dir + ".key", VaultBinary: servertest.Binary(t, servertest.Vault)},
 		Command: []string{"/bin/sh", "-ec", `test -z "$VAULT_TOKEN"; test -s "$VAULT_CACERT"; test -s rack.hcl
 			curl -fsSk -u "admin:$(cat node-2/bmc-password)" https://10.0.2.12/redfish/v1/Systems/1`}}
 	if err := shell.Run(t.Context()); err != nil || !strings.Contains(out.String(), `"PowerState":"Off"`) {

@@ -31,19 +31,17 @@ const fixture = "../../../cmd/hostcheck/testdata/node-boot.json"
 // TestRecordNode makes the fixture again (make fixtures): the node records itself by an additional unit, and the recording is read from its disk, since no login is
 // possible. Its baseline is not signed: the memory for checking the recording is compared over time, and a signature adds 0.2 MiB.
 func TestRecordNode(t *testing.T) {
-	if err := bake(t.Context(), recipe{name: "record", unsigned: true, parameters: map[string]string{"allowed_units": "capture.service"}, drift: []overlay.Fragment{
+	dir := baked(t, recipe{name: "record", unsigned: true, parameters: map[string]string{"allowed_units": "capture.service"}, drift: []overlay.Fragment{
 		overlay.File("/usr/lib/systemd/system/capture.service", recordUnit),
 		overlay.Symlink("/usr/lib/systemd/system/multi-user.target.wants/capture.service", "../capture.service"),
-	}}); err != nil {
-		t.Fatal(err)
-	}
-	disk := newDisk(t, filepath.Join(workDir, "record", "disk.raw"))
+	}})
+	disk := newDisk(t, filepath.Join(dir, "disk.raw"))
 	node := start(t, qemu.Config{Disk: disk, UUID: "5712075e-0000-4000-8000-000000000001"})
 	verdictOf(t, node)
 	awaitConsole(t, node, "capture: done")
 	powerOff(t, node)
 
-	raw := filepath.Join(workDir, "record", "used.raw")
+	raw := filepath.Join(dir, "used.raw")
 	output(t, "qemu-img", "convert", "-O", "raw", disk.Path, raw)
 	recording := filepath.Join(t.TempDir(), "capture.json")
 	output(t, "debugfs", "-R", "dump /lib/hostcheck/capture.json "+recording, fmt.Sprintf("%s?offset=%d", raw, partition(t, raw, "strongroom-var")))

@@ -26,8 +26,7 @@ const (
 // refuses one program after the other. The last disk has the signed program, whose kernel refuses the changed root.
 func TestChangedImageDoesNotBoot(t *testing.T) {
 	t.Parallel()
-	dir, err := plain()
-	must.NoError(t, err)
+	dir := plain(t)
 	disk := filepath.Join(dir, "disk.raw")
 	good := output(t, "mtype", "-i", disk+"@@1M", "::/EFI/BOOT/BOOTX64.EFI")
 	changed := [][]byte{

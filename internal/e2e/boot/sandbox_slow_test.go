@@ -23,10 +23,7 @@ func TestSandboxOfTheImage(t *testing.T) {
 			t.Run(distribution+" memory_lock="+lock, func(t *testing.T) {
 				baking.Lock()
 				defer baking.Unlock()
-				a, err := assemble(recipe{name: "sandbox", distribution: distribution, parameters: map[string]string{"memory_lock": lock}})
-				if err != nil {
-					t.Fatal(err)
-				}
+				a := assemble(t, recipe{name: "sandbox", distribution: distribution, parameters: map[string]string{"memory_lock": lock}})
 				defer a.Close()
 				if err := a.BaseTree(t.Context()); err != nil {
 					t.Fatal(err)

@@ -60,7 +60,7 @@ func awaitActive(t testing.TB, node *imagelab.Node) {
 // connection, which an emulated machine can miss.
 func enableAudit(t *testing.T, node *imagelab.Node, client *vault.Client) {
 	t.Helper()
-	for _, device := range render.AuditDevices(vaultProduct(t), nil) {
+	for _, device := range render.AuditDevices(vaultProduct(), nil) {
 		options := &vault.EnableAuditOptions{Type: device.Type, Options: device.Options}
 		await(t, node, "the audit device "+device.Path(), answerTimeout, func(ctx context.Context) error {
 			return client.Sys().EnableAuditWithOptionsWithContext(ctx, device.Path(), options)

@@ -4,7 +4,6 @@ package boot
 
 import (
 	"fmt"
-	"runtime"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -15,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // site is a network with a CA, in which one node boots any number of times.
@@ -85,7 +85,7 @@ func bySMBIOS(files map[string][]byte) []qemu.Credential {
 // startTransit runs a Vault on this host that provides the transit seal, and returns the node's credentials for it.
 func (s site) startTransit(t *testing.T) (*imagelab.Transit, map[string][]byte) {
 	t.Helper()
-	program := must.Get(serverBinary(vaultProduct(t), runtime.GOARCH))
+	program := servertest.Binary(t, servertest.Vault)
 	transit, err := imagelab.StartTransit(t.Context(), t.TempDir(), program, s.authority)
 	must.NoError(t, err)
 	t.Cleanup(func() { transit.Close() })
