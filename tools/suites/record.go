@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -21,7 +22,7 @@ const (
 	schema     = "strongroom.suite/v1"
 )
 
-// record is what all runs of a suite on one subject have found. Only that subject's own runner rewrites it.
+// record is what all runs of a suite on one subject have found.
 type record struct {
 	Schema  string    `json:"schema"`
 	Subject subject   `json:"subject"`
@@ -57,6 +58,24 @@ func (r record) write(suite string) error {
 		return err
 	}
 	return atomicfile.WriteFile(recordPath(suite), append(content, '\n'), 0o644)
+}
+
+// movedTo returns the record for another subject, without the outcomes of the edited packages.
+func (r record) movedTo(now subject, s *suite, edited []string) record {
+	earlier := r.Tests
+	r.Subject = now
+	r.Result = "unfinished"
+	r.Tests = map[string]testrun.Outcome{}
+	for _, j := range s.jobs() {
+		for _, test := range j.tests {
+			id := testID(j.dir, test)
+			r.Tests[id] = earlier[id]
+			if slices.Contains(edited, j.dir) {
+				r.Tests[id] = testrun.Outcome{}
+			}
+		}
+	}
+	return r
 }
 
 func (r record) count(verdict testrun.Verdict) (n int) {

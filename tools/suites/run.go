@@ -49,11 +49,11 @@ func (r runner) open(s *suite) (record, error) {
 		if err != nil || earlier.Subject == now {
 			return earlier, err
 		}
+		if edited, ok := editedTests(earlier.Subject, now); ok {
+			return earlier.movedTo(now, s, edited), nil
+		}
 	}
-	fresh := record{Schema: schema, Subject: now, Tests: map[string]testrun.Outcome{}}
-	for _, id := range (suites{s}).tests() {
-		fresh.Tests[id] = testrun.Outcome{}
-	}
+	fresh := record{Schema: schema}.movedTo(now, s, nil)
 	dir := filepath.Join(resultsDir, s.name)
 	if err := os.RemoveAll(dir); err != nil {
 		return record{}, err

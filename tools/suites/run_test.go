@@ -48,8 +48,13 @@ func enterRepository(t *testing.T) {
 	write(t, allowedSkips, "A reason.\n\t: allowed\n")
 	write(t, suitesFile, "suite one, 2 at a time\nx ./a\nsuite two, 1 at a time\ny ./a TestOther\n")
 	must.Get(git("init"))
+	commitAll()
+}
+
+func commitAll() string {
 	must.Get(git("add", "."))
 	must.Get(git("-c", "user.name=test", "-c", "user.email=test@example.net", "commit", "--no-gpg-sign", "-m", "test"))
+	return must.Get(git("rev-parse", "HEAD"))[:8]
 }
 
 func write(t *testing.T, name, content string) {
@@ -98,6 +103,24 @@ func TestOnlyWhatHasNotPassedRunsAgain(t *testing.T) {
 	run(t, ctx, "", "-area y", "Other")
 	write(t, "new", "file")
 	requireText(t, run(t, ctx, "", "-suite two", "Other"), "| two | "+commit+" (dirty) |")
+}
+
+func TestLaterCommitRepeatsWhatItCanAffect(t *testing.T) {
+	enterRepository(t)
+	run(t, t.Context(), "", "-suite one", "First Second")
+	for _, c := range []struct{ file, repeated string }{
+		{"b/other_test.go", ""},
+		{"docs/development/figures.md", ""},
+		{"a/own_test.go", "First Second"},
+		{"b/source.go", "First Second"},
+		{"docs/start/page.md", "First Second"},
+	} {
+		write(t, c.file, "package a\n")
+		commit := commitAll()
+		requireText(t, run(t, t.Context(), "", "-suite one", c.repeated), "| one | "+commit+" | vault |", "| passed | 2 of 2 |")
+	}
+	write(t, "b/other_test.go", "package b\n")
+	run(t, t.Context(), "", "-suite one", "First Second")
 }
 
 func TestInterruptedRunContinues(t *testing.T) {

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 )
 
-// subject is what a suite has tested. Results count only for an equal one.
+// subject is what a suite has tested. Results count for an equal one, and some also after editedTests.
 type subject struct {
 	Commit string `json:"commit"` // empty outside of a Git repository
 	// Changes is the digest of what was not committed. It is empty for a clean tree.
@@ -32,7 +33,7 @@ func currentSubject() (subject, error) {
 	if err != nil {
 		return s, err
 	}
-	for name := range strings.FieldsFuncSeq(untracked, func(r rune) bool { return r == 0 }) {
+	for name := range strings.FieldsFuncSeq(untracked, isNull) {
 		content, _ := os.ReadFile(name) // Of a link to a directory, only the name counts.
 		changes += fmt.Sprintf("%s %x\n", name, sha256.Sum256(content))
 	}
@@ -41,6 +42,31 @@ func currentSubject() (subject, error) {
 	}
 	return s, nil
 }
+
+// conventions is the only package whose slow tests read or run the tests of other packages, this program, or the developers' manual.
+const conventions = "./internal/conventions"
+
+// editedTests returns the packages whose tests must run again for a later commit. It is not ok if anything else differs
+// that a test could use, such as a source, a page or a script.
+func editedTests(earlier, now subject) (packages []string, ok bool) {
+	if earlier.Changes != "" || now.Changes != "" || earlier.Server != now.Server {
+		return nil, false
+	}
+	names, err := git("diff", "-z", "--name-only", "--no-renames", earlier.Commit, now.Commit, "--", ":!docs/development", ":!tools/suites", ":!"+suitesFile)
+	if err != nil { // The earlier commit is gone.
+		return nil, false
+	}
+	packages = []string{conventions}
+	for name := range strings.FieldsFuncSeq(names, isNull) {
+		if !strings.HasSuffix(name, "_test.go") {
+			return nil, false
+		}
+		packages = append(packages, "./"+path.Dir(name))
+	}
+	return packages, true
+}
+
+func isNull(r rune) bool { return r == 0 }
 
 func git(args ...string) (string, error) {
 	out, err := exec.Command("git", args...).Output()
