@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,20 +16,34 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// makeRelease makes a release of this checkout for this platform, and returns the directory of its files. The version is greater than any that
+// makeRelease makes a release of this checkout for Linux and Windows, and returns the directory of its files. The version is greater than any that
 // a template asks for.
 func makeRelease(t *testing.T, env ...string) string {
 	t.Helper()
 	dist := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "../../tools/release", dist)
-	cmd.Env = append(append(os.Environ(), "VERSION=9.8.7", "PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH), env...)
+	cmd.Env = append(append(os.Environ(), "VERSION=9.8.7", "PLATFORMS=linux/amd64 windows/amd64", pathWithoutCrossCompiler(t)), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("tools/release: %v\n%s", err, out)
 	}
 	return dist
 }
 
-// TestRelease makes a release for one platform. `make lint` checks the types for the others.
+// pathWithoutCrossCompiler returns a PATH in which go builds the program for Linux under its name on Windows. A compilation for
+// another system takes minutes, and `make lint` checks the types for each.
+func pathWithoutCrossCompiler(t *testing.T) string {
+	const script = `#!/bin/bash -e
+PATH=${PATH#*:}
+[[ $GOOS == windows && $1 == build ]] || exec go "$@"
+GOOS=linux go "$@"
+folder=${*: -2:1}
+mv "$folder/imagebuild" "$folder/imagebuild.exe"
+`
+	dir := t.TempDir()
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "go"), []byte(script), 0o755))
+	return "PATH=" + dir + ":" + os.Getenv("PATH")
+}
+
 func TestRelease(t *testing.T) {
 	keys := newKeyring(t)
 	dist := makeRelease(t, "GNUPGHOME="+keys, "GPG_FINGERPRINT="+releaseSigner)
@@ -71,8 +84,9 @@ func newKeyring(t *testing.T) string {
 
 func checkFiles(t *testing.T, dist, keys string) {
 	const plugin = "packer-plugin-strongroom_v9.8.7_x5.0_linux_amd64"
+	const pluginForWindows = "packer-plugin-strongroom_v9.8.7_x5.0_windows_amd64"
 	covered := []string{"hostcheck-9.8.7-1.aarch64.rpm", "hostcheck-9.8.7-1.x86_64.rpm", "hostcheck_9.8.7_amd64.deb", "hostcheck_9.8.7_arm64.deb",
-		"imagebuild_9.8.7_linux_amd64.zip", plugin + ".zip", "strongroom_9.8.7_linux_amd64.tar.gz"}
+		"imagebuild_9.8.7_linux_amd64.zip", plugin + ".zip", "imagebuild_9.8.7_windows_amd64.zip", pluginForWindows + ".zip", "strongroom_9.8.7_linux_amd64.tar.gz"}
 	want := append([]string{checksums, checksums + ".sig"}, covered...)
 	slices.Sort(want)
 	if got := plugintest.Entries(t, dist); got != strings.Join(want, " ") {
@@ -87,7 +101,10 @@ func checkFiles(t *testing.T, dist, keys string) {
 			t.Errorf("the checksums do not cover %s:\n%s", name, checked)
 		}
 	}
-	for archive, program := range map[string]string{plugin + ".zip": plugin, "imagebuild_9.8.7_linux_amd64.zip": "imagebuild"} {
+	for archive, program := range map[string]string{
+		plugin + ".zip": plugin, "imagebuild_9.8.7_linux_amd64.zip": "imagebuild",
+		pluginForWindows + ".zip": pluginForWindows + ".exe", "imagebuild_9.8.7_windows_amd64.zip": "imagebuild.exe",
+	} {
 		if names := sh.Do("unzip -Z1 " + archive); !slices.Contains(strings.Fields(names), program) {
 			t.Errorf("%s has no %s: %s", archive, program, names)
 		}
