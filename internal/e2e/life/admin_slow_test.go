@@ -16,7 +16,7 @@ func (s *story) demoteCarol() {
 	s.machines[2].cutPower()
 	s.alice.gets(waitsForPeople, up, "may still count on prod-3", "prod-3 trusts only", "must unseal prod-3")
 	const deniedByVault = 2
-	shell.gets(deniedByVault, "vault token lookup", "permission denied")
+	shell.gets(deniedByVault, "vault token lookup -address https://"+s.address(0)+":8200", "permission denied") // Her own may be prod-3's.
 	s.requireCarolLockedOut()
 }
 
