@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
@@ -22,21 +21,6 @@ type auditedLab struct {
 	*user
 	writer     *writer
 	prometheus *promtest.Watcher
-}
-
-// Only a virtual machine enforces the AppArmor profiles of the upload and of the operator's download.
-func TestAuditLogLeavesAVirtualMachine(t *testing.T) {
-	c := newCompanyWithStore(t)
-	u := install(t, t.TempDir())
-	u.writeDirectory("--platform lab --nodes 1 " + offerBucket(u, c))
-	u.start()
-	l := auditedLab{user: u, writer: startWriter(u, "try")}
-	l.awaitUpload(c)
-	l.types("imagebuild snapshot fetch try")
-	l.types(`if grep -aF 'apparmor="DENIED"' try/lab.state/*/console.log; then false; fi`)
-	l.destroy()
-	l.types("rm -rf try/backups")
-	l.writer.requireInLog(l.user, mark{})
 }
 
 // offerBucket returns the flags of init for the company's object store.

@@ -17,8 +17,8 @@ import (
 )
 
 // newcomer follows docs/start/lab.md. The server and Packer are there already, so that nothing downloads them.
-func newcomer(t *testing.T, home string) *terminal {
-	k := &task{team: &team{user: install(t, home)}, page: docstest.Follow(t, "docs/start/lab.md")}
+func newcomer(u *user) *terminal {
+	k := &task{team: &team{user: u}, page: docstest.Follow(u.t, "docs/start/lab.md")}
 	m := k.openTerminal("alice")
 	server := " --server-binary bin/vault --server " + servertest.Product().ID
 	m.Replace("--platform container", "--platform container"+server, "--platform lab", "--platform lab --nodes 1"+server)
@@ -58,7 +58,7 @@ func isOnEveryDebian(name string) bool {
 }
 
 func TestFirstLab(t *testing.T) {
-	m := newcomer(t, emptyDisk(t))
+	m := newcomer(install(t, emptyDisk(t)))
 	k := m.task
 	m.follows("apt-get install mmdebstrap", slices.Concat(installsFor(t, "bake"), installsFor(t, "the lab"))...)
 	m.Do("rm bin/imagebuild bin/hostcheck; " + inCheckout(t))
