@@ -274,6 +274,19 @@ func TestRetirementHidesNoLossOfAnUnrecordedSuccessor(t *testing.T) {
 	}
 }
 
+func TestSuccessorThatUploadsItsFirstPieceAfterTheViewIsNotGone(t *testing.T) {
+	s := newAuditSite(t)
+	s.useBucket()
+	hourAgo := time.Now().Add(-time.Hour)
+	s.record(clusterdir.AuditStream{Head: s.gone.Write(hourAgo), Host: "other", Seen: hourAgo})
+	s.gone.Retire()
+	earlier := s.view()
+	s.live.Write(time.Now().Add(-time.Minute))
+	if state := must.Get(AssessAudit(t.Context(), s.run, earlier)); len(state.Lost)+len(state.Unasked)+len(state.Tasks) > 0 {
+		t.Errorf("status has %+v", state)
+	}
+}
+
 func TestRetirementIsNotRecordedWhileAStoreCannotBeListed(t *testing.T) {
 	s := newAuditSite(t)
 	s.useBucket()

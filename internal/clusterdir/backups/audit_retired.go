@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/audittrail"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/auditfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // A cloud's group replaces machines without up, so the record cannot say that their streams are complete. The node says that
@@ -36,12 +37,30 @@ func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Recor
 		return nil, nil
 	}
 	record.Audit = record.Audit.With(news...)
-	successors := unrecorded(heads, since, record, v)
-	isAnyHidden := len(v.Select(keepsAudit)) < len(v.Nodes)
-	if isAnyHidden && slices.ContainsFunc(successors, func(s clusterdir.AuditStream) bool { return !s.HasEnded() }) {
-		return nil, errors.New("a node that does not answer may have an unrecorded stream")
+	successors, err := withoutHeld(ctx, unrecorded(heads, since, record, v), v)
+	if err != nil {
+		return nil, err
 	}
 	return append(news, successors...), nil
+}
+
+// withoutHeld asks the nodes again if a stream seems lost, because a node may have uploaded its first piece since the view.
+func withoutHeld(ctx context.Context, streams []clusterdir.AuditStream, v clusterdir.View) ([]clusterdir.AuditStream, error) {
+	for _, n := range v.Nodes {
+		if !slices.ContainsFunc(streams, func(s clusterdir.AuditStream) bool { return !s.HasEnded() }) {
+			break
+		}
+		if !keepsAudit(n) {
+			return nil, errors.New("a node that does not answer may have an unrecorded stream")
+		}
+		status, err := nodeclient.Status(ctx, n.Node)
+		if err != nil {
+			return nil, err
+		}
+		n.Status = &status
+		streams = slices.DeleteFunc(streams, func(s clusterdir.AuditStream) bool { return holds(n, s) })
+	}
+	return streams, nil
 }
 
 // unrecorded returns the cluster's streams since a time that neither the record nor a node knows. The node's name stands for
