@@ -37,6 +37,7 @@ func (p *team) startWithLastRelease() {
 	p.writer.requireInLog(p.user, logged)
 
 	p.types("imagebuild lab remove prod --yes")
+	p.useOwnDisks()
 	p.restore("prod/backups/" + filepath.Base(backup))
 	(&task{team: p}).whileBobUnseals(func() { p.types(upProd) })
 	p.writer.ForgetUnsaved(p.t)

@@ -24,8 +24,8 @@ type chapter struct {
 }
 
 // `make test` has every emergency, and every operation of figures.md. The rekeys come after the new machines, because a
-// server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, the first root CA,
-// and no further tasks.
+// server that joins after one may need its shares twice. The emergencies expect the seal shamir, three holders, and no further
+// tasks.
 var chapters = []chapter{
 	quick("lab", (*team).useLab),
 	slow("drill", (*team).drillDeadNode),
@@ -43,7 +43,6 @@ var chapters = []chapter{
 	emergencyOf("power-cut", (*emergency).cutPower),
 	emergencyOf("expired-certificates", (*emergency).expireCertificates),
 	emergencyOf("node-down", (*emergency).damageNode),
-	emergencyOf("lost-logins", (*emergency).loseLogins),
 	emergencyOf("full-disk", (*emergency).fillDisks),
 	emergencyOf("lost-quorum", (*emergency).loseQuorum),
 	emergencyOf("restore", (*emergency).loseCluster),
@@ -52,6 +51,7 @@ var chapters = []chapter{
 	emergencyOf("lost-share", (*emergency).loseShare),
 
 	quick("root-ca", planned("docs/operate/certificates.md", (*task).changeRootCA)),
+	emergencyOf("lost-logins", (*emergency).loseLogins), // The roles now trust a login CA in place of the root CA.
 	slow("key-holders", planned("docs/operate/key-holders.md", (*task).keepKeys, noActiveNode)),
 	slow("seals", planned("docs/operate/seals.md", (*task).changeSeal, noActiveNode)),
 	slow("bucket", planned("docs/operate/machines.md", (*task).useBucket)),

@@ -69,7 +69,7 @@ func newTeam(t *testing.T) *team {
 func (p *team) start() {
 	p.types("imagebuild init prod --platform container --server-binary bin/vault --server " + servertest.Product().ID +
 		" --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub")
-	must.NoError(p.t, os.Symlink(p.disks, filepath.Join(p.home, "prod", stateDir)))
+	p.useOwnDisks()
 	p.t.Cleanup(func() {
 		if p.t.Failed() {
 			p.types("tail -n 60 prod/lab.state/lab.log prod/lab.state/*/console.log || true")
@@ -81,6 +81,12 @@ func (p *team) start() {
 	p.types(loginProd + "vault secrets enable -path=secret kv-v2")
 	p.repeats(loginProd + "vault kv put secret/first password=example")
 	p.writer = startWriter(p.user, "prod")
+}
+
+// useOwnDisks puts the next lab on the file system that a chapter can fill. The removal of a lab deletes only the link.
+func (p *team) useOwnDisks() {
+	p.types(`find "` + p.disks + `" -mindepth 1 -delete`)
+	must.NoError(p.t, os.Symlink(p.disks, filepath.Join(p.home, "prod", stateDir)))
 }
 
 // committingStatus is imagebuild for a team that has committed each change, as the pages ask, before it looks at the status.
