@@ -38,7 +38,7 @@ func (s *site) abandonForeignCluster() {
 			s.t.Errorf("a neighbour reaches %s before it is a member", host(i))
 		}
 	}
-	s.awaitPage(1, "/healthz", http.StatusServiceUnavailable, "there is no cluster yet") // It sees the empty third node, and not the first.
+	s.awaitPage(1, "/healthz", http.StatusNotImplemented, "there is no cluster yet") // It sees the empty third node, and not the first.
 	s.alice.does("node reset --yes --abandon --node " + host(0))
 }
 
