@@ -111,11 +111,11 @@ func TestClusterWorksBehindARestrictedAPI(t *testing.T) {
 	c.expectJournal(1, "hostcheck-bootstrap", "the cluster is ready")
 	for n := range c.nodes {
 		c.expectReady(n, clusterName)
-		c.expect(n, clusterName, "/metrics/server", "vault_core_unsealed")
 		if _, err := c.client(n, c.port, c.trust(clusterName)).Health(t.Context()); !vault.TurnedAway(err) {
 			t.Errorf("at node %d, a client without certificate and proxy gets: %v", n, err)
 		}
 	}
+	c.expect(1, clusterName, "/metrics/server", "vault_core_unsealed")   // A standby of Vault has no metrics.
 	c.Shell(`find $1 -name '*.age' | grep -q .`, c.file(1, "snapshots")) // the bootstrap takes the first one
 	c.expectClosedPorts()
 
