@@ -214,7 +214,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -count 1 -vet=off -tags bake,slow -run '^$$' -bench '$(value BENCH)' -v
 # Packages with benchmarks. Those that take long run once, in this order.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/image ./internal/e2e/story
+ONCE    := ./internal/e2e/load ./cmd/hostcheck ./internal/cluster/snapshot ./internal/operate/restore ./internal/operate/auditsearch ./internal/operate/fleet ./internal/image ./internal/e2e/story
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern

@@ -43,7 +43,7 @@ func currentSubject() (subject, error) {
 	return s, nil
 }
 
-// conventions is the only package whose slow tests read or run the tests of other packages, this program, or the developers' manual.
+// conventions is the only package whose slow tests read or run the tests of other packages, or the developers' manual.
 const conventions = "./internal/conventions"
 
 // editedTests returns the packages whose tests must run again for a later commit. It is not ok if anything else differs
@@ -52,7 +52,7 @@ func editedTests(earlier, now subject) (packages []string, ok bool) {
 	if earlier.Changes != "" || now.Changes != "" || earlier.Server != now.Server {
 		return nil, false
 	}
-	names, err := git("diff", "-z", "--name-only", "--no-renames", earlier.Commit, now.Commit, "--", ":!docs/development", ":!tools/suites", ":!"+suitesFile)
+	names, err := git("diff", "-z", "--name-only", "--no-renames", earlier.Commit, now.Commit, "--", ":!docs/development", ":!"+suitesFile)
 	if err != nil { // The earlier commit is gone.
 		return nil, false
 	}

@@ -57,7 +57,7 @@ func newAuditSite(t *testing.T) *auditSite {
 func (s *auditSite) view() clusterdir.View {
 	status := s.live.Status()
 	s.change(status.Audit)
-	return clusterdir.View{Nodes: []clusterdir.Node{{Node: s.api.Client(s.live.Node, operator.Admin), Name: "prod-1", Status: status}}}
+	return clusterdir.View{Time: time.Now(), Nodes: []clusterdir.Node{{Node: s.api.Client(s.live.Node, operator.Admin), Name: "prod-1", Status: status}}}
 }
 
 func (s *auditSite) fetch() {

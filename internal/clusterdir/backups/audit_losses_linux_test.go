@@ -275,15 +275,26 @@ func TestRetirementHidesNoLossOfAnUnrecordedSuccessor(t *testing.T) {
 }
 
 func TestSuccessorThatUploadsItsFirstPieceAfterTheViewIsNotGone(t *testing.T) {
-	s := newAuditSite(t)
-	s.useBucket()
-	hourAgo := time.Now().Add(-time.Hour)
-	s.record(clusterdir.AuditStream{Head: s.gone.Write(hourAgo), Host: "other", Seen: hourAgo})
-	s.gone.Retire()
-	earlier := s.view()
-	s.live.Write(time.Now().Add(-time.Minute))
-	if state := must.Get(AssessAudit(t.Context(), s.run, earlier)); len(state.Lost)+len(state.Unasked)+len(state.Tasks) > 0 {
-		t.Errorf("status has %+v", state)
+	for name, upload := range map[string]func(*auditSite){
+		"it is in the view": func(s *auditSite) { s.live.Write(time.Now().Add(-time.Minute)) },
+		"it has joined since": func(s *auditSite) {
+			successor := audittest.Start(s, s.api, "prod-3")
+			successor.Bucket = s.live.Bucket
+			successor.Write(time.Now().Add(2 * time.Second))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newAuditSite(t)
+			s.useBucket()
+			hourAgo := time.Now().Add(-time.Hour)
+			s.record(clusterdir.AuditStream{Head: s.gone.Write(hourAgo), Host: "other", Seen: hourAgo})
+			s.gone.Retire()
+			earlier := s.view()
+			upload(s)
+			if state := must.Get(AssessAudit(t.Context(), s.run, earlier)); len(state.Lost)+len(state.Tasks) > 0 {
+				t.Errorf("status has %+v", state)
+			}
+		})
 	}
 }
 

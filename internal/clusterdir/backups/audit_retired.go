@@ -44,23 +44,35 @@ func retirements(ctx context.Context, r *clusterdir.Run, record clusterdir.Recor
 	return append(news, successors...), nil
 }
 
-// withoutHeld asks the nodes again if a stream seems lost, because a node may have uploaded its first piece since the view.
+// withoutHeld leaves an open stream only if its machine is certainly gone. The stores were listed after the view, so a
+// node may have uploaded its first piece since, or may have joined.
 func withoutHeld(ctx context.Context, streams []clusterdir.AuditStream, v clusterdir.View) ([]clusterdir.AuditStream, error) {
-	for _, n := range v.Nodes {
-		if !slices.ContainsFunc(streams, func(s clusterdir.AuditStream) bool { return !s.HasEnded() }) {
-			break
+	if !slices.ContainsFunc(streams, isOpen) {
+		return streams, nil
+	}
+	later := askAgain(ctx, v)
+	streams = slices.DeleteFunc(streams, func(s clusterdir.AuditStream) bool { return isHeld(later, s) })
+	isAnyHidden := len(later.Select(keepsAudit)) < len(v.Nodes)
+	for _, s := range streams {
+		if isOpen(s) && (isAnyHidden || s.Head.Last.After(v.Time)) {
+			return nil, errors.New("a node that has not answered may have an unrecorded stream")
 		}
-		if !keepsAudit(n) {
-			return nil, errors.New("a node that does not answer may have an unrecorded stream")
-		}
-		status, err := nodeclient.Status(ctx, n.Node)
-		if err != nil {
-			return nil, err
-		}
-		n.Status = &status
-		streams = slices.DeleteFunc(streams, func(s clusterdir.AuditStream) bool { return holds(n, s) })
 	}
 	return streams, nil
+}
+
+func isOpen(s clusterdir.AuditStream) bool { return !s.HasEnded() }
+
+// askAgain returns the present status of those nodes that have answered, and answer again.
+func askAgain(ctx context.Context, v clusterdir.View) clusterdir.View {
+	var later clusterdir.View
+	for _, n := range v.Select(clusterdir.Node.Answers) {
+		if status, err := nodeclient.Status(ctx, n.Node); err == nil {
+			n.Status = &status
+			later.Nodes = append(later.Nodes, n)
+		}
+	}
+	return later
 }
 
 // unrecorded returns the cluster's streams since a time that neither the record nor a node knows. The node's name stands for
