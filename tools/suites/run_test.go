@@ -113,7 +113,7 @@ func TestLaterCommitRepeatsWhatItCanAffect(t *testing.T) {
 		{"docs/development/figures.md", ""},
 		{"a/own_test.go", "First Second"},
 		{"b/source.go", "First Second"},
-		{"docs/start/page.md", "First Second"},
+		{"docs/start/lab.md", "First Second"},
 	} {
 		write(t, c.file, "package a\n")
 		commit := commitAll()
