@@ -66,9 +66,11 @@ func isOpen(s clusterdir.AuditStream) bool { return !s.HasEnded() }
 // askAgain returns the present status of those nodes that have answered, and answer again.
 func askAgain(ctx context.Context, v clusterdir.View) clusterdir.View {
 	var later clusterdir.View
-	for _, n := range v.Select(clusterdir.Node.Answers) {
-		if status, err := nodeclient.Status(ctx, n.Node); err == nil {
-			n.Status = &status
+	nodes := v.Select(clusterdir.Node.Answers)
+	for i, answer := range nodeclient.Each(ctx, clusterdir.Clients(nodes), nodeclient.Status) {
+		if answer.Err == nil {
+			n := nodes[i]
+			n.Status = &answer.Result
 			later.Nodes = append(later.Nodes, n)
 		}
 	}
