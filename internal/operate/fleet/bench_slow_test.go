@@ -30,7 +30,7 @@ import (
 // BenchmarkThousandNodes writes the fleet's page from a Prometheus that scrapes a thousand nodes every 15 s.
 func BenchmarkThousandNodes(b *testing.B) {
 	const size = 1000
-	address := serveNodes(b)
+	address, series := serveNodes(b)
 	var config strings.Builder
 	config.WriteString("global: {scrape_interval: 15s, scrape_timeout: 10s}\nscrape_configs:\n  - job_name: strongroom\n    static_configs:\n")
 	for i := range size {
@@ -40,6 +40,12 @@ func BenchmarkThousandNodes(b *testing.B) {
 	eventually.True(b, "each node was scraped three times", 5*time.Minute, func() bool {
 		return valueOf(prometheus, "count(sum_over_time(up[5m]) >= 3)") == size
 	})
+	if up := valueOf(prometheus, "sum(up)"); up != size {
+		b.Errorf("%g nodes are up", up)
+	}
+	if samples := valueOf(prometheus, "sum(scrape_samples_scraped)"); samples != float64(size*series) {
+		b.Errorf("%g samples in a round, want %d", samples, size*series)
+	}
 
 	for b.Loop() {
 		f, err := Prometheus{URL: prometheus, Job: "strongroom", Window: time.Hour}.Query(b.Context(), time.Now(), nil)
@@ -50,11 +56,11 @@ func BenchmarkThousandNodes(b *testing.B) {
 		}
 	}
 	b.ReportMetric(valueOf(prometheus, "max(max_over_time(scrape_duration_seconds[5m]))"), "s/longest-scrape")
-	b.ReportMetric(valueOf(prometheus, "max(scrape_samples_scraped)"), "series/node")
+	b.ReportMetric(float64(series), "series/node")
 }
 
-// serveNodes returns the address of a server whose path /N has the metrics of node-N, with the whole catalogue.
-func serveNodes(b *testing.B) string {
+// serveNodes returns the address of a server whose path /N has the metrics of node-N, with the whole catalogue, and their number.
+func serveNodes(b *testing.B) (address string, series int) {
 	baseline := checktest.Compile(b, checktest.Profile())
 	result := check.Run(b.Context(), baseline, "digest", checktest.Node(b, baseline), control.StageMember, check.Options{})
 	e := telemetry.NewExporter(telemetry.Build{Version: "v", Revision: "r"})
@@ -66,13 +72,18 @@ func serveNodes(b *testing.B) string {
 	page := httptest.NewRecorder()
 	agent := e.Handler(telemetry.Probes{Alive: func() error { return nil }}, nil, slog.New(slog.DiscardHandler))
 	agent.ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	for line := range bytes.Lines(page.Body.Bytes()) {
+		if line[0] != '#' {
+			series++
+		}
+	}
 
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		_, _ = w.Write(bytes.ReplaceAll(page.Body.Bytes(), []byte("NUMBER"), []byte(strings.TrimPrefix(r.URL.Path, "/"))))
 	}))
 	b.Cleanup(server.Close)
-	return server.Listener.Addr().String()
+	return server.Listener.Addr().String(), series
 }
 
 // valueOf returns -1 unless the expression has one value.
