@@ -59,8 +59,7 @@ controls:
               /proc/{cmdline,filesystems} r,
               /proc/sys/{fs/nr_open,kernel/cap_last_cap,kernel/osrelease,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,comm,fd/,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
               deny /proc/[0-9]*/{environ,sched} r,
               deny /sys/firmware/** r,
               deny /usr/{lib,share}/locale/** r,
@@ -101,6 +100,5 @@ controls:
               # Which boot this is, and what Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,kernel/hostname,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }

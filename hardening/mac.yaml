@@ -137,8 +137,7 @@ controls:
               /sys/devices/system/{cpu,node}/** r,
               # Which cloud this is, for its seal.
               /sys/devices/virtual/dmi/id/{product_name,sys_vendor} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
 
   - id: vault-apparmor-confined
@@ -220,7 +219,9 @@ controls:
               audit deny /run/hostcheck/shares{,/,/**} w,
               audit deny /etc/{shadow,gshadow}- r,
               audit deny /proc/{kcore,kmem} r,
-              audit deny /proc/[0-9]*/{,task/[0-9]*/}{mem,auxv,syscall,stack} r,
+              audit deny /proc/[0-9]*/{,task/[0-9]*/}{mem,syscall,stack} r,
+              audit deny /proc/[0-9]*/task/[0-9]*/auxv r,
+              ${apparmor.go}
 
               # Its report, and its own captures.
               /run/hostcheck/** rw,
@@ -260,8 +261,7 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-audit
@@ -297,8 +297,7 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-syslog
@@ -329,8 +328,7 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-time
@@ -358,8 +356,7 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-configure
@@ -437,6 +434,5 @@ controls:
               /sys/class/{dmi,net}/ r,
               /sys/class/{dmi,net}/** r,
               /sys/devices/** r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }

@@ -148,8 +148,7 @@ controls:
               /proc/sys/{kernel/cap_last_cap,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
               /sys/devices/virtual/dmi/id/{,*} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-raft
@@ -176,8 +175,7 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
 
   - id: upgrade-apparmor-enforced
@@ -235,6 +233,5 @@ controls:
               # Which boot this is, and what Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }

@@ -78,8 +78,7 @@ controls:
               # Which boot this is, and what Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
       - apparmor_profile:
           name: hostcheck-operator-status
@@ -120,6 +119,5 @@ controls:
               # Which boot this is, and what Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }

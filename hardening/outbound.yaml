@@ -76,6 +76,5 @@ controls:
               # What Go asks about the machine.
               /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }

@@ -77,8 +77,7 @@ controls:
               /proc/cmdline r,
               /proc/sys/{kernel/cap_last_cap,kernel/random/boot_id,net/core/somaxconn} r,
               /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
-              /sys/fs/cgroup/{,**/}cpu.max r,
-              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+              ${apparmor.go}
             }
 
   - id: self-unseal-ready

@@ -37,6 +37,12 @@ var layoutVariables = map[string]map[string]string{
 	},
 }
 
+// goRules are the AppArmor rules for what a Go program reads at its start. On arm64, a library also tries its auxv, and does
+// without. No rule can allow only a process's own, and another one's reveals the layout of its memory.
+const goRules = `/sys/fs/cgroup/{,**/}cpu.max r,
+  /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+  deny /proc/[0-9]*/auxv r,`
+
 // variablesOf returns the variables of a profile with resolved parameters.
 func (c *Catalogue) variablesOf(p control.Profile) (variables, error) {
 	product, err := server.Find(p.Server)
@@ -48,6 +54,7 @@ func (c *Catalogue) variablesOf(p control.Profile) (variables, error) {
 		return variables{}, err
 	}
 	vars := variables{texts: product.Variables(), lists: d.Lists(p.Layout)}
+	vars.texts["apparmor.go"] = goRules
 	vars.lists["slots.mounts"] = nil
 	if p.Parameters[Slots] == TwoSlots {
 		vars.lists["slots.mounts"] = []string{"/efi"}
