@@ -32,6 +32,7 @@ type kickstartSite struct {
 }
 
 func TestAnswerFileInstallsTheImage(t *testing.T) {
+	t.Parallel()
 	site := newKickstartSite(t)
 	t.Run("an empty disk", site.installs)
 	t.Run("a disk with data, from the site's own file", site.refuses)

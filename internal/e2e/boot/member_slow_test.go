@@ -10,6 +10,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
@@ -44,6 +45,16 @@ func (s site) setUpCluster(t *testing.T, server *vault.Client) string {
 	created := write("auth/token/create-orphan", map[string]any{"policies": []string{"admin"}, "ttl": "24h"})
 	write("auth/token/revoke-self", nil)
 	return created.Auth.ClientToken
+}
+
+// awaitMember waits for a report in which the node passes as a member. An emulated server may at first answer the agent too late,
+// and the search for root tokens ends after the first report.
+func awaitMember(t *testing.T, node *imagelab.Node) *report.Document {
+	t.Helper()
+	return awaitReport(t, node, "a member that passes", func(d *report.Document) bool {
+		isComplete := d.Summary[control.Unknown.String()] == 0 && controlOf(t, d, "api-root-tokens-none").Outcome != control.Pending
+		return d.Stage == control.StageMember && d.Verdict == check.Pass && isComplete
+	})
 }
 
 func requireMemberControls(t *testing.T, document *report.Document) {

@@ -12,9 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
@@ -58,9 +56,7 @@ func TestPhysicalMachine(t *testing.T) {
 	requireOwnEntryFirst(t, consoleOf(t, node))
 	forbidConsole(t, node, "cannot set the node's identity for DHCP")
 
-	document := awaitReport(t, node, "a member that passes", func(d *report.Document) bool {
-		return d.Stage == control.StageMember && d.Verdict == check.Pass
-	})
+	document := awaitMember(t, node)
 	requireImage(t, document, dir)
 	requireOutcome(t, document, control.Pass, "watchdog-running", "network-as-described", "api-root-tokens-none")
 	shown := must.Get(json.Marshal(document))

@@ -12,10 +12,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -145,9 +143,7 @@ func (n *networkNode) bootAgain(t *testing.T) {
 	node := n.start(t, qemu.Config{HTTPBoot: true, SecondPort: true, Extra: []*qemu.Disk{n.data}, Credentials: bySMBIOS(n.credentials())})
 
 	awaitOpenGate(t, node)
-	document := awaitReport(t, node, "a member that passes", func(d *report.Document) bool {
-		return d.Stage == control.StageMember && d.Verdict == check.Pass && d.Summary[control.Unknown.String()] == 0
-	})
+	document := awaitMember(t, node)
 	if document.Host.NodeID != n.id {
 		t.Errorf("the node id was %q, and is %q", n.id, document.Host.NodeID)
 	}
