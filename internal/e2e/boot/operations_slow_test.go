@@ -3,6 +3,8 @@
 package boot
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -70,12 +72,27 @@ func (a admin) useEachOperation(t *testing.T, node *imagelab.Node, server *vault
 	})
 	t.Run("recovery mode", func(t *testing.T) {
 		must.NoError(t, server.Sys().SealWithContext(t.Context()))
-		a.recover(t, nodeops.Request{Action: messages.RecoveryMode})
+		eventually.True(t, "the node has recorded the seal", answerTimeout, func() bool { return a.survey(t).Result.SealHeld })
+		requireChanged(t, a.recover(t, nodeops.Request{Action: messages.RecoveryMode}))
 		awaitFailing(t, "recovery-mode-off")
 		_, err := server.Sys().GenerateRecoveryOperationTokenStatusWithContext(t.Context())
 		must.NoError(t, err)
 	})
-	t.Run("undo", func(t *testing.T) { a.recover(t, nodeops.Request{Action: messages.Undo, Keep: a.nodes[0].Address}) })
+	t.Run("undo keeps the seal", func(t *testing.T) {
+		undone := a.recover(t, nodeops.Request{Action: messages.Undo, Keep: a.nodes[0].Address})
+		if !strings.Contains(fmt.Sprint(undone.Err), "start the server: the server is held") {
+			t.Errorf("got %v, want only the start to fail", undone.Err)
+		}
+	})
+	t.Run("restart lifts the seal", func(t *testing.T) {
+		changes, err := a.InTurn(t.Context(), a.nodes, nodeops.Turn{Operation: operator.Restart, RiskQuorum: true, LiftsSeal: true})
+		must.NoError(t, err)
+		requireChanged(t, changes...)
+		await(t, node, "the data", answerTimeout, func(ctx context.Context) error {
+			_, err := server.KVv1("load").Get(ctx, "entry/0")
+			return err
+		})
+	})
 	t.Run("reset", func(t *testing.T) {
 		requireChanged(t, a.Reset(t.Context(), a.survey(t), messages.ResetParameters{Abandon: true}))
 		if initialized, err := server.Sys().InitStatusWithContext(t.Context()); err != nil || initialized {
@@ -85,12 +102,12 @@ func (a admin) useEachOperation(t *testing.T, node *imagelab.Node, server *vault
 }
 
 // recover plans and executes a recovery, as soon as the node sees no active node any more.
-func (a admin) recover(t *testing.T, request nodeops.Request) {
+func (a admin) recover(t *testing.T, request nodeops.Request) nodeops.Change {
 	t.Helper()
 	var plan nodeops.Plan
 	eventually.Succeeds(t, "a recovery can be planned", answerTimeout, func() (err error) {
 		plan, err = nodeops.NewPlan(nodeops.SurveyAll(t.Context(), a.nodes, messages.SurveyParameters{Raft: true}), request)
 		return err
 	})
-	requireChanged(t, a.Recover(t.Context(), plan)...)
+	return a.Recover(t.Context(), plan)[0]
 }
