@@ -21,6 +21,7 @@ import (
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
+	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -59,7 +60,8 @@ func (m *protectedMachine) bootFirst(t *testing.T) {
 	must.NoError(t, err)
 	m.shares = made.KeysB64[:2]
 	m.token = made.RootToken
-	m.giveShares(t, node, &attestation.Policy{Images: []measure.Statement{measurementsOf(m.first)}})
+	policy := attestation.Policy{Images: []measure.Statement{measurementsOf(m.first)}}
+	m.giveShares(t, node, func(u *holder.Unsealer) { u.Enrols = &policy })
 	m.requireReadyToUnseal(t)
 	must.NoError(t, m.server(t, node).PutPolicyWithContext(t.Context(), "kept", keptPolicy))
 	m.sizes = filesystemSizes(t, node)
@@ -123,7 +125,7 @@ func (m *protectedMachine) upgrade(t *testing.T) {
 	if seal := must.Get(vaultOf(t, node).Sys().SealStatusWithContext(t.Context())); !seal.Sealed || seal.Progress > 0 {
 		t.Fatalf("got %+v, want a sealed server without a share", seal)
 	}
-	m.giveShares(t, node, nil)
+	m.giveShares(t, node, func(u *holder.Unsealer) { u.AcceptChanged = true }) // They last saw the node with the first db.
 	must.NoError(t, <-m.activation)
 	awaitReport(t, node, "the fallback is over", func(d *report.Document) bool {
 		return controlOf(t, d, "upgrade-not-fallen-back").Outcome == control.Pass

@@ -155,14 +155,15 @@ func (m *protectedMachine) server(t *testing.T, node *imagelab.Node) *vault.Sys 
 	return client.Sys()
 }
 
-// giveShares acts as one holder after the other. With a policy they also enrol the node.
-func (m *protectedMachine) giveShares(t *testing.T, node *imagelab.Node, enrols *attestation.Policy) {
+// giveShares acts as one holder after the other, each with the same flags.
+func (m *protectedMachine) giveShares(t *testing.T, node *imagelab.Node, flags func(*holder.Unsealer)) {
 	t.Helper()
 	m.admin.status(t)
 	for _, share := range m.shares {
 		h := holder.New(m.admin.session, nil, func(sentence string) { t.Log(sentence) })
 		h.Given = must.Get(holder.ParseGiven([]byte(share)))
-		u := holder.Unsealer{Holder: h, Only: m.admin.nodes, Enrols: enrols}
+		u := holder.Unsealer{Holder: h, Only: m.admin.nodes}
+		flags(&u)
 		targets, err := u.Plan(t.Context())
 		must.NoError(t, err)
 		u.Give(t.Context(), targets)
