@@ -3,6 +3,7 @@ package host_test
 import (
 	"net"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -77,7 +78,13 @@ func TestAListenerIsSeen(t *testing.T) {
 	peer, err := net.Dial("udp", udp.LocalAddr().String())
 	must.NoError(t, err)
 	defer peer.Close()
-	got, err := thisMachine(t).Listeners()
+	// The test may run in another network namespace than PID 1, so it takes that one's place.
+	root := t.TempDir()
+	must.NoError(t, os.Mkdir(filepath.Join(root, "proc"), 0o755))
+	must.NoError(t, os.Symlink("/proc/self", filepath.Join(root, "proc/1")))
+	live := must.Get(host.Live(host.LiveOptions{Root: root}))
+	defer live.Close()
+	got, err := live.Listeners()
 	must.NoError(t, err)
 	has := func(protocol string, a net.Addr) bool {
 		_, port, _ := net.SplitHostPort(a.String())
