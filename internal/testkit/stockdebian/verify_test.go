@@ -184,7 +184,7 @@ func TestStockMachine(t *testing.T) {
 	t.Parallel()
 	image := imageOf(t, "bookworm", "apparmor", "cryptsetup-bin", "e2fsprogs", "fdisk")
 	m := start(t, image, swapFile, must.Get(qemu.NewEmptyDisk(t.Context(), t.TempDir(), "node", 256<<20)))
-	t.Run("the fixes of hostcheck verify outlast a reboot", func(t *testing.T) { verifyPackagedVault(t, m) })
+	verifyPackagedVault(t, m) // In a subtest, the rebooted machine would end with it.
 	t.Run("the data is recovered from a disk", func(t *testing.T) { recoverData(t, m) })
 }
 
