@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,6 +62,8 @@ type model struct {
 	attended    bool
 	holdersAway bool // new nodes stay sealed, and do not join
 	restarts    int  // of each machine, which then never answers
+
+	signing sync.Mutex // guards guests and raft, because nodes get their certificates while others are asked
 }
 
 type guest struct {
@@ -298,6 +301,8 @@ func (c modelCluster) SaveBackups(_ context.Context, _ clusterdir.View, n cluste
 }
 
 func (c modelCluster) Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
+	c.signing.Lock()
+	defer c.signing.Unlock()
 	n := clusterdir.Node{Node: &nodeclient.Node{Address: address + ":9811"}, Name: v.Location.Names[address]}
 	switch g := c.at(address); {
 	case g == nil || g.off || c.restarts > 0 || time.Now().Before(g.answersFrom):
@@ -331,6 +336,8 @@ func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus
 func (c modelCluster) certify(_ context.Context, n clusterdir.Node, _ inventory.Machine) error {
 	// The nodes start in the order of their addresses, and never at the same moment.
 	time.Sleep(c.startTime + time.Duration(netip.MustParseAddr(n.Host()).As4()[3]))
+	c.signing.Lock()
+	defer c.signing.Unlock()
 	g := c.at(n.Host())
 	g.certified = true
 	switch {
